@@ -19,10 +19,8 @@ static int print(void (*generate)(const struct cli_program *, struct buf *),
 	return cli_print(&text, e);
 }
 
-static int print_version(struct cli *cli, struct err *e)
+static int print_version(struct cli *, struct err *)
 {
-	(void)cli;
-	(void)e;
 	(void)printf("lifeboat " LIFEBOAT_VERSION " (commit %s)\n",
 	             commit_id());
 	return 0;

@@ -154,11 +154,10 @@ void kubelet_log(struct buf *out)
 	            "--output=cat", "--identifier=kubelet", "--identifier=sh");
 }
 
-int kubelet_why(struct err *e)
+int kubelet_why(struct err *)
 {
 	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)e;
 	if (kubelet_runs())
 		return 0;
 	kubelet_log(&output);

@@ -23,7 +23,7 @@
 
 /* This directory has a file for each component that still needs a restart. */
 #define RESTARTS "restarts"
-#define PATH_OF(id, name) path_of(id, name, (char[PATH_MAX]){ 0 })
+#define PATH_OF(id, name) path_of(id, name, (char[PATH_MAX]){})
 
 enum { GRACE_S = 5 };
 

@@ -130,11 +130,10 @@ int call_record_kill_others(const char *run_id, struct err *e)
 	return for_each(HOST_PATHS_CALLS "/" EXCLUSIVE ".*", kill_call, own, e);
 }
 
-static int remove_unlocked(const char *path, const char *arg, struct err *e)
+static int remove_unlocked(const char *path, const char *, struct err *e)
 {
 	AUTO_FD int fd = -1;
 
-	(void)arg;
 	if (call_record_lock(path, false, &fd, e) < 0)
 		return e->kind == ERR_BUSY ? 0 : -1;
 	if (unlink(path) < 0 && errno != ENOENT)
@@ -142,11 +141,10 @@ static int remove_unlocked(const char *path, const char *arg, struct err *e)
 	return 0;
 }
 
-static int remove_scratch(const char *path, const char *arg, struct err *e)
+static int remove_scratch(const char *path, const char *, struct err *e)
 {
 	char record[PATH_MAX];
 
-	(void)arg;
 	(void)snprintf(record, sizeof(record), HOST_PATHS_CALLS "%s",
 	               strrchr(path, '/'));
 	return lock_is_held(record) ? 0 : host_ns_remove_tree(path, e);

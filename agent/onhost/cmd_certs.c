@@ -20,13 +20,12 @@
 #define STAGE "/tmp/"                   /* a tmpfs that only we see */
 #define DAEMON "lifeboat-snapshotd"
 
-static int list(const struct buf *word, struct buf *out, struct err *e)
+static int list(const struct buf *, struct buf *out, struct err *e)
 {
 	AUTO(node_certs_clear) struct node_certs all = { .count = 0 };
 	struct jsonout o = JSONOUT_INIT(out, 0);
 	struct distro_etcd etcd;
 
-	(void)word;
 	node_certs_read(&all, "");
 	/* kubeadm's files are listed even if etcd's manifest is invalid. */
 	if (distro_find("/", &etcd, e) == 1) {
@@ -138,25 +137,22 @@ static int sign(const struct buf *pem, struct buf *out, struct err *e)
 	return client_cert_sign(pem, &ca, clock_wall_ns() / CLOCK_NS, out, e);
 }
 
-static int kubelet(const struct buf *pem, struct buf *out, struct err *e)
+static int kubelet(const struct buf *pem, struct buf *, struct err *e)
 {
-	(void)out;
 	return client_cert_replace(KUBEADM_DIR "kubelet.conf", pem, e);
 }
 
-static int startable(const struct buf *word, struct buf *out, struct err *e)
+static int startable(const struct buf *, struct buf *, struct err *e)
 {
 	AUTO(node_collect_clear) struct node_collect own = NODE_COLLECT_INIT;
 
-	(void)word, (void)out;
 	if (node_collect_run("", &own, e) < 0)
 		return -1;
 	return node_start_kubelet("/", &own.files, e);
 }
 
-static int await_etcd(const struct buf *word, struct buf *out, struct err *e)
+static int await_etcd(const struct buf *, struct buf *, struct err *e)
 {
-	(void)word, (void)out;
 	return host_ns_has(DISTRO_MANIFESTS "etcd.yaml")
 	       ? static_pod_wait("etcd", e) : 0;
 }
@@ -185,12 +181,10 @@ static int restart_admin_pod(const char *path, struct err *e)
 }
 
 /* The daemon may be in a long back-off.  One that was stopped stays so. */
-static int restart_clients(const struct buf *word, struct buf *out,
-                           struct err *e)
+static int restart_clients(const struct buf *, struct buf *, struct err *e)
 {
 	AUTO(globfree) glob_t all = { .gl_pathc = 0 };
 
-	(void)word, (void)out;
 	(void)glob(DISTRO_MANIFESTS "*", 0, NULL, &all);
 	for (size_t i = 0; i < all.gl_pathc; i++)
 		if (restart_admin_pod(all.gl_pathv[i], e) < 0)

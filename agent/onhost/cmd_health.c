@@ -137,7 +137,7 @@ static void check_manifest(struct jsonout *o, const char *path,
 	}
 }
 
-int cmd_health_run(int argc, char **argv, struct err *e)
+int cmd_health_run(int, char **, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
@@ -145,8 +145,6 @@ int cmd_health_run(int argc, char **argv, struct err *e)
 	AUTO(strvec_clear) struct strvec seen = STRVEC_INIT;
 	bool has_runtime;
 
-	(void)argc;
-	(void)argv;
 	if (glob(KUBEADM_MANIFESTS "/*", 0, NULL, &all) == GLOB_NOSPACE)
 		return err_nomem(e);
 	jsonout_list(&o, NULL);

@@ -135,9 +135,8 @@ static int stop_one(char **argv, struct err *e)
 	                         e);
 }
 
-static int pause_one(char **argv, struct err *e)
+static int pause_one(char **, struct err *e)
 {
-	(void)argv;
 	return kubelet_pause(e);
 }
 
@@ -208,12 +207,11 @@ static void put_certificates(struct jsonout *o)
 /* Print the "components" for observed_add(), the CA that they trust
  * ("authority"), the "containerd" settings, and whether systemd-resolved is in
  * use ("resolved"). */
-static int look(char **argv, struct err *e)
+static int look(char **, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 
-	(void)argv;
 	jsonout_object(&o, NULL);
 	jsonout_bool(&o, "resolved",
 	             host_ns_has("/run/systemd/resolve/resolv.conf"));
@@ -295,7 +293,7 @@ static void put_free_space(struct jsonout *o)
 
 /* Print the versions of "kubeadm" and "kubelet", and which other tools are
  * installed. This is slower. */
-static int programs(char **argv, struct err *e)
+static int programs(char **, struct err *e)
 {
 	static const char *const tools[] = {
 		"ctr", "docker", "flock", "ip", "iptables",
@@ -304,7 +302,6 @@ static int programs(char **argv, struct err *e)
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 	char path[PATH_MAX];
 
-	(void)argv;
 	jsonout_object(&o, NULL);
 	put_version(&o, "kubeadm", "version", "--output=short");
 	put_version(&o, "kubelet", "--version", NULL);

@@ -12,14 +12,11 @@
 
 enum { KEEPALIVE_MS = 3000 };
 
-int cmd_lock_run(int argc, char **argv, struct err *e)
+int cmd_lock_run(int, char **, struct err *)
 {
 	struct pollfd in = { .fd = 0, .events = POLLIN };
 	char ignored[512];
 
-	(void)argc;
-	(void)argv;
-	(void)e;
 	for (;;) {
 		int n = poll(&in, 1, KEEPALIVE_MS);
 
@@ -57,12 +54,10 @@ int cmd_lock_cluster(int argc, char **argv, struct err *e)
 	return hold_forever(e);
 }
 
-int cmd_lock_holder(int argc, char **argv, struct err *e)
+int cmd_lock_holder(int, char **, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 
-	(void)argc;
-	(void)argv;
 	if (host_ns_enter(e) < 0)
 		return -1;
 	if (!lock_is_held(HOST_PATHS_LOCK))

@@ -165,12 +165,10 @@ static bool is_own_command(void)
 }
 
 /* These paths hold only Lifeboat's programs and their working files. */
-int cmd_remove_uninstall(int argc, char **argv, struct err *e)
+int cmd_remove_uninstall(int, char **, struct err *e)
 {
 	const struct keep nothing = { .file = NULL };
 
-	(void)argc;
-	(void)argv;
 	if (host_ns_enter(e) < 0 ||
 	    (is_own_command() &&
 	     host_ns_remove_tree(HOST_PATHS_COMMAND, e) < 0) ||

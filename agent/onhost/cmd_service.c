@@ -30,13 +30,12 @@ static unsigned number(const char *text)
 
 /* ---- queries ---- */
 
-static int list(const struct request *r, struct err *e)
+static int list(const struct request *, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 	AUTO(strvec_clear) struct strvec names = STRVEC_INIT;
 
-	(void)r;
 	if (service_dir_list(&names, e) < 0)
 		return -1;
 	jsonout_list(&o, NULL);

@@ -30,11 +30,10 @@ static int clean(struct dir_swap *s, struct err *e)
 	return dir_swap_each(s, clean_one, s, e);
 }
 
-static int list_one(struct dir_swap *s, void *arg, struct err *e)
+static int list_one(struct dir_swap *s, void *arg, struct err *)
 {
 	struct jsonout *o = arg;
 
-	(void)e;
 	jsonout_object(o, NULL);
 	jsonout_str(o, "id", s->id);
 	jsonout_str(o, "folder", s->directory);

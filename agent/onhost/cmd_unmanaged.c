@@ -16,12 +16,11 @@ static bool is_etcd(const char *name)
 	return strcmp(name, "etcd") == 0;
 }
 
-static int survey(const struct unmanaged_etcd *etcd, char **args, struct err *e)
+static int survey(const struct unmanaged_etcd *etcd, char **, struct err *e)
 {
 	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 
-	(void)args;
 	if (unmanaged_survey_put(&o, etcd, e) < 0)
 		return -1;
 	return cmd_print(&text, e);
@@ -100,12 +99,11 @@ static int put_component(struct jsonout *o, const struct unmanaged_etcd *etcd,
 	return rc;
 }
 
-static int look(const struct unmanaged_etcd *etcd, char **args, struct err *e)
+static int look(const struct unmanaged_etcd *etcd, char **, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 
-	(void)args;
 	jsonout_object(&o, NULL);
 	jsonout_list(&o, "components");
 	for (size_t i = 0; node_inspect_pods[i] != NULL; i++)
@@ -136,10 +134,8 @@ static int why(const struct unmanaged_etcd *etcd, char **args, struct err *e)
 
 /* ---- stopping and starting ---- */
 
-static int startable(const struct unmanaged_etcd *etcd, char **args,
-                     struct err *e)
+static int startable(const struct unmanaged_etcd *etcd, char **, struct err *e)
 {
-	(void)args;
 	return node_preflight_own(&etcd->launch, etcd->found.source, e);
 }
 
@@ -166,11 +162,8 @@ static int start(const struct unmanaged_etcd *etcd, char **args, struct err *e)
 	       : unmanaged_pod_start(args[0], e);
 }
 
-static int pause_kubelet(const struct unmanaged_etcd *etcd, char **args,
-                         struct err *e)
+static int pause_kubelet(const struct unmanaged_etcd *, char **, struct err *e)
 {
-	(void)etcd;
-	(void)args;
 	return kubelet_pause(e);
 }
 
@@ -189,14 +182,11 @@ static int join(const struct unmanaged_etcd *etcd, char **args, struct err *e)
 }
 
 /* The daemon uploads the snapshot later. */
-static int snapshot(const struct unmanaged_etcd *etcd, char **args,
-                    struct err *e)
+static int snapshot(const struct unmanaged_etcd *, char **, struct err *e)
 {
 	char program[PATH_MAX], config[PATH_MAX];
 	int found = unmanaged_survey_daemon(program, config, e);
 
-	(void)etcd;
-	(void)args;
 	if (found <= 0)
 		return found < 0 ? -1 : err_set(e, ERR_MISSING, "the backup "
 		                                "daemon is not installed");

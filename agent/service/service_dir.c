@@ -194,9 +194,8 @@ static int sync_path(const char *path, struct err *e)
 	return 0;
 }
 
-static int sync_entry(const struct dir_walk_entry *t, void *arg, struct err *e)
+static int sync_entry(const struct dir_walk_entry *t, void *, struct err *e)
 {
-	(void)arg;
 	if (!t->directory && !S_ISREG(t->st->st_mode))
 		return 0;
 	return sync_path(t->path, e);

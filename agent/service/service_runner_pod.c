@@ -22,12 +22,11 @@ static int status(const struct service_spec *s, struct service_spec_status *out,
 	return 0;
 }
 
-static int read_log(const struct service_spec *s, bool with_stderr,
+static int read_log(const struct service_spec *s, bool,
                     struct buf *out, struct err *e)
 {
 	struct static_pod_state is;
 
-	(void)with_stderr;
 	return static_pod_inspect(SERVICE_SPEC_ON_HOST(s->c.name), &is, out, e);
 }
 

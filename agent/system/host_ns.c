@@ -177,10 +177,8 @@ int host_ns_move(const char *from, const char *to, struct err *e)
 	       : sync_dir_of(from, e);
 }
 
-static int remove_entry(const struct dir_walk_entry *t, void *arg,
-                        struct err *e)
+static int remove_entry(const struct dir_walk_entry *t, void *, struct err *e)
 {
-	(void)arg;
 	if ((t->directory ? rmdir(t->path) : unlink(t->path)) < 0 &&
 	    errno != ENOENT)
 		return err_sys(e, "cannot remove '%s'", t->path);

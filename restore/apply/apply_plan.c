@@ -73,7 +73,7 @@ static int add_unfinished(struct apply_plan *p, struct live_cluster *c,
 static int add_steps(struct apply_plan *p, struct live_cluster *c,
                      struct err *e)
 {
-	AUTO(undelete_hints_close) struct undelete_hints hints = { 0 };
+	AUTO(undelete_hints_close) struct undelete_hints hints = {};
 	AUTO(recreate_clear) struct recreate objects = {
 		.m = c->m, .todo = &hints, .sink = add_step, .arg = p,
 		.lists_omitted = c->m->query->undo.show_omitted,

@@ -36,7 +36,7 @@ void live_cluster_path(const char *api_version, const char *resource,
  * prepared. */
 static void learn_version(struct live_cluster *c, const struct record *r)
 {
-	AUTO(custom_resource_clear) struct custom_resource custom = { 0 };
+	AUTO(custom_resource_clear) struct custom_resource custom = {};
 	AUTO(object_export_free) struct document one = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 	const char *version, *served;

@@ -186,7 +186,7 @@ static int find_blockers(struct live_cluster *c, struct tally *paths,
                          struct err *e)
 {
 	struct deleted_objects *m = c->m;
-	AUTO(undelete_hints_close) struct undelete_hints hints = { 0 };
+	AUTO(undelete_hints_close) struct undelete_hints hints = {};
 
 	undelete_hints_init(&hints);
 	if (deleted_objects_choose(m, e) < 0 || dependents_add(m, e) < 0)

@@ -90,14 +90,13 @@ static void add_deleted(struct changes *c, size_t end)
 
 /* A lower revision is a change too, because the restored data may belong to
  * another timeline. */
-static int on_pair(void *arg, const struct etcd_kv_pair *pair, struct err *e)
+static int on_pair(void *arg, const struct etcd_kv_pair *pair, struct err *)
 {
 	struct changes *c = arg;
 	const size_t i =
 		keyspace_find(c->restored, pair->key.data, pair->key.len);
 	struct record old = { .mod_revision = 0 };
 
-	(void)e;
 	if (i < c->restored->count) {
 		add_deleted(c, i);
 		c->next = i + 1;
@@ -108,10 +107,8 @@ static int on_pair(void *arg, const struct etcd_kv_pair *pair, struct err *e)
 	return 0;
 }
 
-static enum keyspace_keep keep_key(const void *arg, const struct record *r)
+static enum keyspace_keep keep_key(const void *, const struct record *)
 {
-	(void)arg;
-	(void)r;
 	return KEYSPACE_KEY;
 }
 

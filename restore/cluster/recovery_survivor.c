@@ -84,11 +84,10 @@ static uint64_t revision_or_zero(const struct recovery *r,
 	return read_revision(r, h, &revision, &ignored) == 0 ? revision : 0;
 }
 
-static int note_member(struct fleet_host *h, void *arg, struct err *e)
+static int note_member(struct fleet_host *h, void *arg, struct err *)
 {
 	struct recovery *r = arg;
 
-	(void)e;
 	r->of[h->number].served = revision_or_zero(r, h);
 	return 0;
 }
@@ -129,11 +128,10 @@ struct download {
 	struct progress bar;
 };
 
-static int on_size(void *arg, uint64_t bytes, struct err *e)
+static int on_size(void *arg, uint64_t bytes, struct err *)
 {
 	struct download *t = arg;
 
-	(void)e;
 	progress_start(&t->bar, 2, "fetch", bytes, false);
 	return 0;
 }

@@ -217,9 +217,8 @@ static int await_component(struct fleet_host *h, const char *name,
 	return -1;
 }
 
-static int await_controllers(struct fleet_host *h, void *arg, struct err *e)
+static int await_controllers(struct fleet_host *h, void *, struct err *e)
 {
-	(void)arg;
 	if (await_component(h, "kube-controller-manager", e) < 0)
 		return -1;
 	return await_component(h, "kube-scheduler", e);

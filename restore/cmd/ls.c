@@ -43,7 +43,7 @@ struct ls_row {
 	uint64_t bytes;
 	bool encrypted;
 	bool plain_key;                 /* see selector_is_plain_key() */
-	_Alignas(8) unsigned char record[];     /* only the key, for sorting */
+	alignas(8) unsigned char record[];     /* only the key, for sorting */
 };
 
 struct listing {

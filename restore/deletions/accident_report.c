@@ -156,14 +156,13 @@ struct history {
 };
 
 static int count_deletion(void *arg, const struct keyspace_row *row,
-                          struct err *e)
+                          struct err *)
 {
 	const struct record r = { .key = row->key, .key_len = row->key_len };
 	struct history *h = arg;
 	const struct keyspace *view = &h->m->d.view;
 	struct resource_key n;
 
-	(void)e;
 	if (!row->at.tombstone || row->at.main < h->created ||
 	    row->at.main > view->revision ||
 	    !selector_has(&h->m->pick, &r, &n) || teardown_is_routine(&n) ||

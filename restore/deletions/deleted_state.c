@@ -14,7 +14,7 @@ enum { TITLE = 200 };
 
 /* ---- messages ---- */
 
-#define SHOWN_SUBJECT(s) title_of(s, (char[TITLE]){ 0 })
+#define SHOWN_SUBJECT(s) title_of(s, (char[TITLE]){})
 static const char *title_of(const struct deletion_search *s, char out[TITLE])
 {
 	const struct selector *p = s->subject;

@@ -184,7 +184,7 @@ static int read_facts(struct deletion_log *l, struct err *e)
 
 	if (newest != NULL && newest->loan.has_rows &&
 	    (keyspace_open_rows(&v, &newest->loan.rows,
-	                        &(struct keyspace_options){ 0 }, e) < 0 ||
+	                        &(struct keyspace_options){}, e) < 0 ||
 	     deletion_steps_add_versions(l, &v, e) < 0))
 		return -1;
 	if (l->skips_snapshots || s.name == NULL)

@@ -158,7 +158,7 @@ int deletion_steps_add_versions(struct deletion_log *l,
 		    !records_find(v, d->key, d->key_len, &r))
 			continue;
 		if (r.value_len > 0 && is_followed(l, &r, &n) &&
-		    add_version(l, &r, &n, (struct step){ 0 }, e) < 0)
+		    add_version(l, &r, &n, (struct step){}, e) < 0)
 			return -1;
 	}
 	return deletion_steps_list(l, e);
@@ -195,7 +195,7 @@ int deletion_steps_add_gap(struct deletion_log *l,
 		     d->first <= later->revision &&
 		     d->facts.created <= earlier->revision))
 			continue;
-		if (add_version(l, &r, &n, (struct step){ 0 }, e) < 0 ||
+		if (add_version(l, &r, &n, (struct step){}, e) < 0 ||
 		    add_step(l, &r, removal, e) < 0)
 			return -1;
 	}

@@ -21,23 +21,16 @@ static bool has_key(const struct page_item *it, const char *key)
 }
 
 /* diagnosis_files.c reports the damage. */
-static int ignore_loss(void *arg, struct page_key from, struct page_key to,
-                       struct err *e)
+static int ignore_loss(void *, struct page_key, struct page_key, struct err *)
 {
-	(void)arg;
-	(void)from;
-	(void)to;
-	(void)e;
 	return 0;
 }
 
-static int on_bucket(void *arg, const struct page *p,
-                     const struct page_item *it, struct err *e)
+static int on_bucket(void *arg, const struct page *,
+                     const struct page_item *it, struct err *)
 {
 	struct bucket_search *x = arg;
 
-	(void)p;
-	(void)e;
 	if (has_key(it, x->name) && it->is_bucket)
 		x->item = *it;
 	return 0;
@@ -85,13 +78,11 @@ int diagnosis_buckets_visit(const char *path, const char *bucket,
 	return rc;
 }
 
-static int on_setting(void *arg, const struct page *p,
-                      const struct page_item *it, struct err *e)
+static int on_setting(void *arg, const struct page *,
+                      const struct page_item *it, struct err *)
 {
 	struct diagnosis_member *m = arg;
 
-	(void)p;
-	(void)e;
 	if (has_key(it, BUCKETS_INDEX) && it->value_len == 8)
 		m->applied = bytes_be64(it->value);
 	if (has_key(it, "storageVersion") || has_key(it, "clusterVersion"))

@@ -44,14 +44,13 @@ static void probe(const struct hosts *all, const struct fleet_host *h)
 		own->probe = why;
 }
 
-static int confirm_leader(struct fleet_host *h, void *arg, struct err *e)
+static int confirm_leader(struct fleet_host *h, void *arg, struct err *)
 {
 	struct hosts *all = arg;
 	struct divergence_one *own = &all->etcd[h->number];
 	struct err ignored = ERR_INIT;
 	AUTO_ETCD_CLIENT struct etcd_client *c = NULL;
 
-	(void)e;
 	if (!own->answers)
 		return 0;
 	c = member_client(h, &all->session.id, &ignored);
@@ -88,12 +87,11 @@ static int check_files(struct hosts *all, struct fleet_host *h,
 	return rc;
 }
 
-static int examine_host(struct fleet_host *h, void *arg, struct err *e)
+static int examine_host(struct fleet_host *h, void *arg, struct err *)
 {
 	struct hosts *all = arg;
 	struct host_report *own = &all->reports[h->number];
 
-	(void)e;
 	if (all->etcd[h->number].answers)
 		probe(all, h);
 	(void)check_files(all, h, &own->files, &own->why);
@@ -102,14 +100,13 @@ static int examine_host(struct fleet_host *h, void *arg, struct err *e)
 
 /* A member that keeps restarting may have written its files after the first
  * query, and must not appear to be ahead for that reason. */
-static int refresh_position(struct fleet_host *h, void *arg, struct err *e)
+static int refresh_position(struct fleet_host *h, void *arg, struct err *)
 {
 	struct hosts *all = arg;
 	struct divergence_one *own = &all->etcd[h->number];
 	struct etcd_maintenance_status now;
 	struct err ignored = ERR_INIT;
 
-	(void)e;
 	if (own->answers &&
 	    member_status(h, &all->session.id, &now, &ignored) == 0) {
 		own->is.revision = now.revision;

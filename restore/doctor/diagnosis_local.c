@@ -389,7 +389,7 @@ static int query_members(struct diagnosis *d, struct err *e)
 /* The newest intact member list is used. */
 static int read_member_lists(struct diagnosis *d, struct err *e)
 {
-	bool done[DIAGNOSIS_MEMBERS_MAX] = { 0 };
+	bool done[DIAGNOSIS_MEMBERS_MAX] = {};
 	const size_t count = d->member_count;
 
 	for (size_t n = 0; n < count; n++) {

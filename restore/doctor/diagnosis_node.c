@@ -69,7 +69,7 @@ static int check_changes(struct diagnosis *d, struct err *e)
 	};
 	AUTO(buf_close) struct buf list = BUF_INIT(BUF_MAX_LINE);
 
-	if (location_dir(&(struct location_options){ 0 }, dir, e) < 0 ||
+	if (location_dir(&(struct location_options){}, dir, e) < 0 ||
 	    node_working_compare(&w, e) < 0)
 		return -1;
 	for (size_t i = 0; i < w.changed.count && i < 5; i++)

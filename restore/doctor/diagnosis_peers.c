@@ -94,12 +94,8 @@ void diagnosis_peers_identify(struct diagnosis *d)
 
 /* ---- the database ---- */
 
-static int on_lost(void *arg, struct page_key from, struct page_key to,
-                   struct err *e)
+static int on_lost(void *arg, struct page_key, struct page_key, struct err *)
 {
-	(void)from;
-	(void)to;
-	(void)e;
 	((struct peer_reader *)arg)->damaged = true;
 	return 0;
 }
@@ -248,14 +244,13 @@ static uint64_t id_in_key(const struct page_item *it)
 	return strtoull(id, NULL, 16);
 }
 
-static int on_member(void *arg, const struct page *p,
+static int on_member(void *arg, const struct page *,
                      const struct page_item *it, struct err *e)
 {
 	struct peer_reader *x = arg;
 	AUTO_JSON struct json *j = NULL;
 	bool learner = false;
 
-	(void)p;
 	/* Member IDs exceed the range that json_parse() accepts. */
 	if (it == NULL || json_parse_stored(&j, (const char *)it->value,
 	                                    it->value_len, BUF_MAX_TEXT,
@@ -300,13 +295,12 @@ static bool is_listed(const struct peer_reader *x, uint64_t id)
 	return false;
 }
 
-static int on_removed(void *arg, const struct page *p,
+static int on_removed(void *arg, const struct page *,
                       const struct page_item *it, struct err *e)
 {
 	struct peer_reader *x = arg;
 	struct diagnosis_removal removal = { .witness = x->owner };
 
-	(void)p;
 	if (it == NULL || is_listed(x, id_in_key(it)))
 		return 0;
 	removal.id = id_in_key(it);

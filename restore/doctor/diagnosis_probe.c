@@ -71,9 +71,8 @@ void diagnosis_probe_leader(struct etcd_client *c,
 }
 
 static int on_pair(void *revision, const struct etcd_kv_pair *pair,
-                   struct err *e)
+                   struct err *)
 {
-	(void)e;
 	*(int64_t *)revision = pair->mod_revision;
 	return 0;
 }

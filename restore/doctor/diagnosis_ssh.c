@@ -27,7 +27,7 @@
 	X(is.no_leader)
 
 #define PUT(field) jsonout_hex(j, #field, (uint64_t)m->field);
-#define GET(field) m->field = (__typeof__(m->field))number(j, #field);
+#define GET(field) m->field = (typeof(m->field))number(j, #field);
 
 /* ---- on each host ---- */
 

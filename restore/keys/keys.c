@@ -122,7 +122,7 @@ static int compare(struct keys *j, struct err *e)
 	if (j->undo->apply)
 		return err_set(e, ERR_REFUSED, "--apply compares with the live "
 		               "etcd; omit the second snapshot");
-	if (open_state(j, &j->after, &q->refs[1], (struct pitr){ 0 }, e) < 0)
+	if (open_state(j, &j->after, &q->refs[1], (struct pitr){}, e) < 0)
 		return -1;
 	return keys_plan_stored(&j->plan, &j->after.view, e);
 }

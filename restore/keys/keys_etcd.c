@@ -31,7 +31,7 @@ static int discover(const struct etcd_config *config, struct etcd_flags *f,
 int keys_etcd_open(struct keys_etcd *t, const struct query_flags *s,
                    const struct etcd_flags *given, struct err *e)
 {
-	AUTO(etcd_config_close) struct etcd_config config = { 0 };
+	AUTO(etcd_config_close) struct etcd_config config = {};
 	AUTO(file_wipe) struct buf password = BUF_INIT(BUF_MAX_LINE);
 	struct etcd_client_options options;
 	struct etcd_flags f = *given;

@@ -180,11 +180,8 @@ static int take_pair(void *p, const struct etcd_kv_pair *pair, struct err *e)
 	return advance(p, &live, e);
 }
 
-static int note_found(void *found, const struct etcd_kv_pair *pair,
-                      struct err *e)
+static int note_found(void *found, const struct etcd_kv_pair *, struct err *)
 {
-	(void)pair;
-	(void)e;
 	*(bool *)found = true;
 	return 0;
 }

@@ -31,7 +31,7 @@ static const struct {
 
 /* ---- text ---- */
 
-#define SHOWN_KEY(r) escape_key(r, (char[ESCAPE_MAX]){ 0 })
+#define SHOWN_KEY(r) escape_key(r, (char[ESCAPE_MAX]){})
 static const char *escape_key(const struct record *r, char out[ESCAPE_MAX])
 {
 	char text[ESCAPE_MAX];

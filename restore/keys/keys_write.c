@@ -88,12 +88,11 @@ struct recheck {
 	bool has_wanted;
 };
 
-static int take_pair(void *arg, const struct etcd_kv_pair *pair, struct err *e)
+static int take_pair(void *arg, const struct etcd_kv_pair *pair, struct err *)
 {
 	const struct record now = keys_plan_record(pair);
 	struct recheck *c = arg;
 
-	(void)e;
 	c->mod_revision = now.mod_revision;
 	c->has_wanted = keys_plan_is_same(&now, &c->step->wanted);
 	return 0;

@@ -42,9 +42,8 @@ static void report(const struct members *j, const char *what)
 	reporter_change(&j->events, j->lost.name, "etcd", what);
 }
 
-static int check_signal(void *arg, struct err *e)
+static int check_signal(void *, struct err *e)
 {
-	(void)arg;
 	return interrupt_check(e);
 }
 
@@ -52,12 +51,11 @@ static int check_signal(void *arg, struct err *e)
 
 static int visit(void *arg, struct etcd_discovery_member *m,
                  struct etcd_client *c, size_t k,
-                 const struct etcd_maintenance_status *is, struct err *e)
+                 const struct etcd_maintenance_status *is, struct err *)
 {
 	struct members *j = arg;
 	const char *url = etcd_client_url(c, k);
 
-	(void)e;
 	m->done = true;
 	split_brain_add(j->split, url, is);
 	if (j->seen != NULL) {

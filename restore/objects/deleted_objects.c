@@ -29,7 +29,7 @@ static const char *const last[] = {
 };
 
 #define FIRST COUNT(first)
-_Static_assert(FIRST < DELETED_OBJECTS_CUSTOM, "each has its rank");
+static_assert(FIRST < DELETED_OBJECTS_CUSTOM, "each has its rank");
 
 unsigned char deleted_objects_rank(const char *resource)
 {

@@ -219,9 +219,8 @@ static int read_json(struct live_objects *p, struct json_peek text,
  * document or a repeated top-level key. In both cases the parser drops
  * objects. */
 static void note_dropped(void *arg, unsigned line, unsigned column,
-                         const char *text)
+                         const char *)
 {
-	(void)text;
 	if (column == 1)
 		*(unsigned *)arg = line;
 }

@@ -78,7 +78,7 @@ int local_keys_check(const struct rewrite_flags *s,
                      const struct keyspace *v, struct buf *warnings,
                      struct err *e)
 {
-	AUTO(key_set_clear) struct key_set keys = { 0 };
+	AUTO(key_set_clear) struct key_set keys = {};
 	struct key_check c = { .keys = &keys };
 
 	if (s->encryption_config == NULL && k3s_bootstrap_exists(v))

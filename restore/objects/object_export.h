@@ -86,7 +86,7 @@ int object_export_write(struct object_export *d,
 	MUST_USE;
 /* Format "deployments/web in namespace shop" for messages. Returns `out`. */
 const char *object_export_title(const struct record *r, char out[ESCAPE_MAX]);
-#define SHOWN_OBJECT(r) object_export_title(r, (char[ESCAPE_MAX]){ 0 })
+#define SHOWN_OBJECT(r) object_export_title(r, (char[ESCAPE_MAX]){})
 /* Report the unknown fields on standard error, except those that `skip` would
  * remove in json_edit_prune(). */
 void object_export_report_unknown(struct object_export *d,

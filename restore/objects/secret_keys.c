@@ -39,7 +39,7 @@ static int open_view(struct keyspace *v, struct database *d, struct err *e)
 static int add_keys(struct encryption_config *all, const struct buf *text,
                     struct err *e)
 {
-	AUTO(encryption_config_clear) struct encryption_config more = { 0 };
+	AUTO(encryption_config_clear) struct encryption_config more = {};
 
 	/* With encryption disabled, only the identity provider is listed. */
 	if (encryption_config_parse(&more, K3S_BOOTSTRAP_ENCRYPTION, text,

@@ -81,13 +81,12 @@ static uint64_t read_end(const struct release *r,
 	return newest;
 }
 
-static int note_live_record(void *arg, const struct json *item, struct err *e)
+static int note_live_record(void *arg, const struct json *item, struct err *)
 {
 	struct release *r = arg;
 	const uint64_t revision = revision_in(
 		r, json_text_at(item, "metadata.name"));
 
-	(void)e;
 	if (revision > r->newest_now)
 		r->newest_now = revision;
 	return 0;

@@ -97,12 +97,11 @@ static int plan_missing(struct candidate *c, struct err *e)
 	       ? revert_advice_undelete(c->p, c->src, s, e) : 0;
 }
 
-static int match_autoscaler(void *arg, const struct json *item, struct err *e)
+static int match_autoscaler(void *arg, const struct json *item, struct err *)
 {
 	const struct json *target = json_find(item, "spec.scaleTargetRef");
 	struct revert_step *s = arg;
 
-	(void)e;
 	if (json_is_text(target, "name", s->name) &&
 	    json_is_text(target, "kind", json_text_at(s->live, "kind")))
 		s->keeps_replicas = "a HorizontalPodAutoscaler sets it";

@@ -78,5 +78,5 @@ uint64_t revert_plan_revision(const struct json *object);
 /* Format "deployments/web in namespace shop".  Returns `out`. */
 const char *revert_plan_title(const struct revert_step *s,
                               char out[ESCAPE_MAX]);
-#define SHOWN_STEP(s) revert_plan_title(s, (char[ESCAPE_MAX]){ 0 })
+#define SHOWN_STEP(s) revert_plan_title(s, (char[ESCAPE_MAX]){})
 void revert_plan_clear(struct revert_plan *p);

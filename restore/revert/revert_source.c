@@ -243,12 +243,11 @@ struct live_search {
 
 /* The revision alone could be that of another timeline. */
 static int find_step(void *arg, const struct deletion_log_row *row,
-                     struct err *e)
+                     struct err *)
 {
 	const struct live_search *search = arg;
 	const uint64_t revision = row->item->revision.main;
 
-	(void)e;
 	if (skipped_objects_is_state(&row->names))
 		return 0;
 	for (size_t i = search->first; i < search->plan->count; i++) {

@@ -64,7 +64,7 @@ int backfill_fetch(struct backfill *b, struct etcd_client *c, size_t endpoint,
 
 int backfill_unpack(struct backfill *b, int fd, struct err *e)
 {
-	unsigned char digest[FILE_TYPE_DIGEST] = { 0 };
+	unsigned char digest[FILE_TYPE_DIGEST] = {};
 	AUTO_ARCHIVE struct archive_in *a = NULL;
 	const struct tar_entry *p;
 	uint64_t size, done = 0;

@@ -216,7 +216,7 @@ static int check_recipients(const struct settings *s, struct err *e)
 
 static int check_signing_key(const struct settings *s, struct err *e)
 {
-	AUTO(age_signer_clear) struct age_signer key = { .public = { 0 } };
+	AUTO(age_signer_clear) struct age_signer key = { .public = {} };
 
 	return !str_is_set(s->signing_key_file) ? 0
 	       : age_signer_read(&key, s->signing_key_file, e);

@@ -69,7 +69,7 @@ static int cmd_compare(struct cli *cli, struct err *e)
 	struct compare_flags *f = cli->options;
 	int64_t wait_ms = f->wait_compare_ms > 0 ? f->wait_compare_ms
 	                                         : DEFAULT_WAIT_MS;
-	AUTO(selection_close) struct selection sel = { 0 };
+	AUTO(selection_close) struct selection sel = {};
 	struct consistency_wait_result r;
 	struct snapshot_file file;
 

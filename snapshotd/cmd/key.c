@@ -64,7 +64,7 @@ static int print(const char *recipient, const struct age_keys *signers,
 static int cmd_create(struct cli *cli, struct err *e)
 {
 	const struct key_flags *f = cli->options;
-	AUTO(age_signer_clear) struct age_signer key = { .public = { 0 } };
+	AUTO(age_signer_clear) struct age_signer key = { .public = {} };
 	AUTO(age_key_clear) struct age_keys recipients = AGE_KEYS_INIT;
 	AUTO(age_key_clear) struct age_keys signers = AGE_KEYS_INIT;
 	char recipient[AGE_KEY_TEXT];

@@ -432,7 +432,7 @@ static void set_location(struct settings *s, char *where)
 static int run(const struct list_flags *f, char *where, bool is_legacy,
                struct err *e)
 {
-	AUTO(selection_close) struct selection sel = { 0 };
+	AUTO(selection_close) struct selection sel = {};
 	struct settings s = f->settings;
 
 	if (where != NULL)

@@ -146,7 +146,7 @@ static int set_pin(const struct selection *sel, bool pinned, bool json,
 static int set_pins(const struct cli *cli, bool pinned, struct err *e)
 {
 	const struct pin_flags *f = cli->options;
-	AUTO(selection_close) struct selection sel = { 0 };
+	AUTO(selection_close) struct selection sel = {};
 
 	selection_init(&sel, &f->settings, NULL);
 	for (int i = 0; i < cli->n_args; i++)

@@ -20,7 +20,7 @@ void status_table_add_age(struct strvec *cells, int64_t wall, int64_t now)
 
 void status_table_print(struct strvec *cells, struct buf *b)
 {
-	size_t widths[STATUS_TABLE_COLUMNS] = { 0 };
+	size_t widths[STATUS_TABLE_COLUMNS] = {};
 
 	for (size_t i = 0; i < cells->count; i++) {
 		size_t *width = &widths[i % STATUS_TABLE_COLUMNS];

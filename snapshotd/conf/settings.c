@@ -299,9 +299,8 @@ static int find_file(struct cli *cli, struct err *e)
 	return 0;
 }
 
-static void on_stop(int sig)
+static void on_stop(int)
 {
-	(void)sig;
 	settings_stop = 1;
 }
 

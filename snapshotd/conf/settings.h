@@ -110,7 +110,7 @@ bool settings_encrypts(const struct settings *s);
 /* Return the configured node name, or the host name, which is put in `out`. */
 const char *settings_node(const struct settings *s, char out[256]);
 /* The same without a buffer; see shown.h. */
-#define SETTINGS_NODE(s) settings_node(s, (char[256]){ 0 })
+#define SETTINGS_NODE(s) settings_node(s, (char[256]){})
 enum settings_node_files settings_node_files(const struct settings *s);
 /* Return the rule for the disk space to leave free, which borrows from `s`. */
 struct disk_space_rule settings_space_rule(const struct settings *s,

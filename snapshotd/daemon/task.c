@@ -23,7 +23,7 @@ static const struct task_type *const types[TASK_TYPES] = {
 	[TASK_FRESH] = &task_fresh,
 };
 
-_Static_assert(sizeof(union task_result) <= CHILD_RESULT_MAX,
+static_assert(sizeof(union task_result) <= CHILD_RESULT_MAX,
                "a result must fit into one write");
 
 static size_t count(const struct daemon *d, enum task_id id)

@@ -84,8 +84,9 @@ static int64_t until_due(struct task *t)
 
 static void run(const struct task *t, union task_result *out)
 {
-	drill_try(t->daemon->settings, &(struct drill_source){ 0 }, NULL, NULL,
-	          &out->drill);
+	const struct drill_source source = {};
+
+	drill_try(t->daemon->settings, &source, NULL, NULL, &out->drill);
 }
 
 static void log_failed(const char *name, const char *cause, const char *why)

@@ -28,7 +28,7 @@ static int64_t find_safe_ms(const struct daemon *d, const char *name)
 static void configure(struct daemon *d)
 {
 	const struct metrics *m = &d->metrics;
-	int64_t safe_ms[DESTINATIONS_MAX] = { 0 };
+	int64_t safe_ms[DESTINATIONS_MAX] = {};
 
 	for (size_t i = 0; i < m->destination_count; i++)
 		safe_ms[i] = find_safe_ms(d, m->dests[i].name);

@@ -149,7 +149,7 @@ static int try_later_keys(const struct checks *c, const struct keyspace *view,
                           const struct catalog_entry *en, struct err *e)
 {
 	struct snapshot_file file;
-	AUTO(snapshot_parts_clear) struct snapshot_parts p = { 0 };
+	AUTO(snapshot_parts_clear) struct snapshot_parts p = {};
 
 	backup_set_file(c->w->set, en->store, en->name, &file);
 	if (snapshot_parts_read(&file, c->w->source->backups.identity, &p,

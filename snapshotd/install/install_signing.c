@@ -47,7 +47,7 @@ static int read_file(struct fleet_host *h, const char *path, struct buf *out,
 static int add_signer_of(struct age_keys *signers, const struct buf *key,
                          struct err *e)
 {
-	AUTO(age_signer_clear) struct age_signer s = { .public = { 0 } };
+	AUTO(age_signer_clear) struct age_signer s = { .public = {} };
 
 	if (age_signer_parse(&s, key, e) < 0)
 		return -1;

@@ -93,12 +93,11 @@ int ping_url(const struct settings *s, bool ok, struct buf *out, struct err *e)
 }
 
 /* Keep the start of the response.  It is never shown: it may quote the URL. */
-static int keep_start(void *arg, const void *data, size_t len, struct err *e)
+static int keep_start(void *arg, const void *data, size_t len, struct err *)
 {
 	char *text = arg;
 	size_t used = strlen(text), room = RESPONSE_MAX - 1 - used;
 
-	(void)e;
 	(void)memcpy(text + used, data, len < room ? len : room);
 	return 0;
 }

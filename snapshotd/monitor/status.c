@@ -221,10 +221,9 @@ void status_print_line(struct buf *b, const char *title, const char *text)
 	buf_printf(b, "%-10s %s\n", title, SHOWN_NAME(text));
 }
 
-static void print_text(struct buf *b, enum status_state state,
+static void print_text(struct buf *b, enum status_state,
                        const char *title, const char *text)
 {
-	(void)state;
 	status_print_line(b, title, text);
 }
 

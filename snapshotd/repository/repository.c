@@ -111,7 +111,7 @@ static void describe_previous(const struct catalog *list,
 	const struct catalog_entry *en =
 		catalog_newest(list, CATALOG_USABLE, NULL);
 
-	*out = (struct take_previous){ 0 };
+	*out = (struct take_previous){};
 	if (en == NULL)
 		return;
 	out->cluster_id = en->cluster_id;

@@ -4,7 +4,7 @@
 /* The marker is the sidecar of "NAME.pin". */
 enum { MARKER_SIZE = STORE_NAME_MAX + sizeof(".pin") };
 
-#define MARKER_OF(name) marker_of(name, (char[MARKER_SIZE]){ 0 })
+#define MARKER_OF(name) marker_of(name, (char[MARKER_SIZE]){})
 static const char *marker_of(const char *name, char out[MARKER_SIZE])
 {
 	(void)snprintf(out, MARKER_SIZE, "%s.pin", name);

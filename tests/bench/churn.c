@@ -76,9 +76,8 @@ static void must(int rc)
 }
 
 /* Syncing each section would take minutes. */
-int fdatasync(int fd)
+int fdatasync(int)
 {
-	(void)fd;
 	return 0;
 }
 

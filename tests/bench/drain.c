@@ -9,11 +9,8 @@
 
 static uint64_t bytes;
 
-static int count(void *arg, const void *data, size_t len, struct err *e)
+static int count(void *, const void *, size_t len, struct err *)
 {
-	(void)arg;
-	(void)data;
-	(void)e;
 	bytes += len;
 	return 0;
 }
@@ -21,7 +18,7 @@ static int count(void *arg, const void *data, size_t len, struct err *e)
 int main(int argc, char **argv)
 {
 	const struct snapshot_stream_sink sink = { .data = count };
-	struct etcd_client_options o = { 0 };
+	struct etcd_client_options o = {};
 	struct etcd_maintenance_snapshot got;
 	struct err e = ERR_INIT;
 	struct etcd_client *c;

@@ -107,7 +107,7 @@ static int put_batch(struct etcd_client *c, const char *directory,
 {
 	static char keys[BATCH][80];
 	static struct buf values[BATCH];
-	struct etcd_kv_pair pairs[BATCH] = { 0 };
+	struct etcd_kv_pair pairs[BATCH] = {};
 
 	for (uint64_t i = 0; i < batch; i++) {
 		/* Every tenth write updates an existing key. */

@@ -25,9 +25,8 @@
 static volatile sig_atomic_t stop;
 static char password[128];
 
-static void on_signal(int signal)
+static void on_signal(int)
 {
-	(void)signal;
 	stop = 1;
 }
 
@@ -46,24 +45,21 @@ static void print_status(const struct etcd_maintenance_status *s)
 	       s->leader_id == s->member_id, s->learner, s->no_space);
 }
 
-static int do_status(struct etcd_client *c, char **a, struct err *e)
+static int do_status(struct etcd_client *c, char **, struct err *e)
 {
 	struct etcd_maintenance_status s;
 
-	(void)a;
 	if (etcd_maintenance_status(c, ETCD_CLIENT_ANY, &s, e) < 0)
 		return -1;
 	print_status(&s);
 	return 0;
 }
 
-static int do_status_all(struct etcd_client *c, char **a, struct err *e)
+static int do_status_all(struct etcd_client *c, char **, struct err *)
 {
 	static struct etcd_maintenance_status_result
 		r[ETCD_CLIENT_ENDPOINTS_MAX];
 
-	(void)a;
-	(void)e;
 	etcd_maintenance_status_all(c, r);
 	for (size_t i = 0; i < etcd_client_count(c); i++) {
 		printf("endpoint=%zu ", i);
@@ -141,11 +137,10 @@ struct drain {
 	useconds_t nap;
 };
 
-static int take_size(void *arg, uint64_t size, struct err *e)
+static int take_size(void *arg, uint64_t size, struct err *)
 {
 	struct drain *d = arg;
 
-	(void)e;
 	d->size = size;
 	return 0;
 }
@@ -292,10 +287,8 @@ static int do_fill(struct etcd_client *c, char **a, struct err *e)
 	return 0;
 }
 
-static int on_pair(void *arg, const struct etcd_kv_pair *p, struct err *e)
+static int on_pair(void *, const struct etcd_kv_pair *p, struct err *)
 {
-	(void)arg;
-	(void)e;
 	printf("%.*s=%.*s\n", (int)p->key.len, (const char *)p->key.data,
 	       (int)(p->value.len < 40 ? p->value.len : 40),
 	       (const char *)p->value.data);
@@ -375,11 +368,9 @@ struct follow {
 	uint32_t hash;                  /* computed as by etcd's HashKV */
 };
 
-static int follow_begin(void *arg, uint64_t cluster_id, uint64_t revision,
-                        struct err *e)
+static int follow_begin(void *, uint64_t cluster_id, uint64_t revision,
+                        struct err *)
 {
-	(void)arg;
-	(void)e;
 	printf("cluster=%" PRIx64 " revision=%" PRIu64 "\n", cluster_id,
 	       revision);
 	(void)fflush(stdout);
@@ -387,12 +378,11 @@ static int follow_begin(void *arg, uint64_t cluster_id, uint64_t revision,
 }
 
 static int follow_row(void *arg, const struct revision *r, const void *value,
-                      size_t len, struct err *e)
+                      size_t len, struct err *)
 {
 	struct follow *f = arg;
 	unsigned char key[REVISION_TOMBSTONE_BYTES];
 
-	(void)e;
 	f->hash = crc32c_update(f->hash, key, revision_format(r, key));
 	f->hash = crc32c_update(f->hash, value, len);
 	f->rows++;
@@ -400,11 +390,10 @@ static int follow_row(void *arg, const struct revision *r, const void *value,
 	return 0;
 }
 
-static int follow_complete(void *arg, struct err *e)
+static int follow_complete(void *arg, struct err *)
 {
 	struct follow *f = arg;
 
-	(void)e;
 	stop = f->main >= f->until;
 	return 0;
 }

@@ -56,12 +56,8 @@ int renameat2(int from_dir, const char *from, int to_dir, const char *to,
 	                  : renameat(from_dir, from, to_dir, to);
 }
 
-int fallocate(int fd, int mode, off_t at, off_t len)
+int fallocate(int, int, off_t, off_t)
 {
-	(void)fd;
-	(void)mode;
-	(void)at;
-	(void)len;
 	return refuse(EOPNOTSUPP);
 }
 
@@ -85,9 +81,7 @@ int fsync(int fd)
 	return (int)syscall(SYS_fsync, fd);
 }
 
-int fchmod(int fd, mode_t mode)
+int fchmod(int, mode_t)
 {
-	(void)fd;
-	(void)mode;
 	return refuse(EPERM);
 }

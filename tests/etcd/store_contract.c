@@ -105,14 +105,13 @@ static void assert_content(const char *name, size_t len)
 		                    r.block.len);
 }
 
-static void a_missing_file_is_reported_as_absent(void **state)
+static void a_missing_file_is_reported_as_absent(void **)
 {
 	static const char *const names[] = { "a.zip", LOG };
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	struct store_item i;
 	int fd;
 
-	(void)state;
 	OK(put("a.zip.age", data, 1));  /* a prefix search finds it */
 	for (size_t k = 0; k < COUNT(names); k++) {
 		FAILS(store_stat(s, names[k], &i, &e), ERR_MISSING);
@@ -129,14 +128,13 @@ static void a_missing_file_is_reported_as_absent(void **state)
 	FAILS(store_open(other, "a.zip.age", &fd, &e), ERR_MISSING);
 }
 
-static void names_are_kept_and_sorted(void **state)
+static void names_are_kept_and_sorted(void **)
 {
 	static const char *const names[] = {
 		"2027-01-02T03:04:05Z", "B&<'=", "a b+c%41", "a?#", "\xc3\xbc",
 	};
 	AUTO(store_list_clear) struct store_list l = STORE_LIST_INIT;
 
-	(void)state;
 	for (size_t k = COUNT(names); k-- > 0; )
 		OK(put(names[k], data, k));
 	OK(store_list(s, &l, &e));
@@ -148,9 +146,8 @@ static void names_are_kept_and_sorted(void **state)
 	}
 }
 
-static void a_file_is_never_overwritten(void **state)
+static void a_file_is_never_overwritten(void **)
 {
-	(void)state;
 	OK(put("a.zip", data, 100));
 	OK(put("a.zip", data, 100));
 	FAILS(put("a.zip", data + 1, 100), ERR_REFUSED);
@@ -162,12 +159,11 @@ static void a_file_is_never_overwritten(void **state)
 	OK(store_remove(s, "a.zip", &e));
 }
 
-static void a_large_file_is_read_whole_or_at_its_ends(void **state)
+static void a_large_file_is_read_whole_or_at_its_ends(void **)
 {
 	struct store_item i;
 	AUTO_FD int fd = -1;
 
-	(void)state;
 	OK(put("a.zip", data, LARGE));
 	assert_content("a.zip", LARGE);
 	i = listed("a.zip");
@@ -180,9 +176,8 @@ static void a_large_file_is_read_whole_or_at_its_ends(void **state)
 	OK(store_remove(s, "a.zip", &e));
 }
 
-static void a_pin_protects_against_every_node(void **state)
+static void a_pin_protects_against_every_node(void **)
 {
-	(void)state;
 	OK(put("a.zip", data, 1));
 	assert_false(listed("a.zip").pinned);
 	OK(store_pin(s, "a.zip", &e));
@@ -195,12 +190,11 @@ static void a_pin_protects_against_every_node(void **state)
 	OK(store_remove(other, "a.zip", &e));
 }
 
-static void a_sidecar_is_replaced_and_removed_with_its_file(void **state)
+static void a_sidecar_is_replaced_and_removed_with_its_file(void **)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	AUTO(buf_close) struct buf back = BUF_INIT(BUF_MAX_LINE);
 
-	(void)state;
 	OK(put("a.zip", data, 1));
 	OK(store_set_sidecar(s, "a.zip", NULL, &e));
 	for (int k = 0; k < 2; k++) {
@@ -214,9 +208,8 @@ static void a_sidecar_is_replaced_and_removed_with_its_file(void **state)
 	OK(store_remove(s, "a.zip", &e));
 }
 
-static void a_log_grows_and_a_block_can_be_resent(void **state)
+static void a_log_grows_and_a_block_can_be_resent(void **)
 {
-	(void)state;
 	OK(append(0, 100));
 	assert_content(LOG, 100);
 	OK(append(100, 50));
@@ -230,11 +223,10 @@ static void a_log_grows_and_a_block_can_be_resent(void **state)
 	OK(store_remove(s, LOG, &e));
 }
 
-static void a_joined_log_replaces_its_segments(void **state)
+static void a_joined_log_replaces_its_segments(void **)
 {
 	AUTO_FD int fd = file_of(data, 300);
 
-	(void)state;
 	for (int tidy = 0; store_uses_segments(s) && tidy < 2; tidy++) {
 		OK(append(0, 100));
 		OK(append(100, 100));
@@ -246,27 +238,24 @@ static void a_joined_log_replaces_its_segments(void **state)
 	}
 }
 
-static void the_check_leaves_no_file(void **state)
+static void the_check_leaves_no_file(void **)
 {
 	struct store_check c = { .deletes = true, .appends = true, .bytes = 1 };
 
-	(void)state;
 	OK(store_check_run(s, &c, &e));
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-	(void)state;
 	OK(destination_open(&s, &destination, NULL, NULL, &e));
 	OK(destination_open(&other, &destination, NULL, NULL, &e));
 	return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
 	AUTO(store_list_clear) struct store_list l = STORE_LIST_INIT;
 
-	(void)state;
 	OK(store_list(s, &l, &e));
 	store_close(other);
 	store_close(s);

@@ -124,10 +124,8 @@ static int save_dir(const char *dir, struct err *e)
 	return rc;
 }
 
-static const char *check_nothing(const char *dir, const struct torture_case *c)
+static const char *check_nothing(const char *, const struct torture_case *)
 {
-	(void)dir;
-	(void)c;
 	return NULL;
 }
 

@@ -18,9 +18,8 @@ static int take_twice(const char *dir, struct err *e)
 	return rc;
 }
 
-static const char *check_lock(const char *dir, const struct torture_case *c)
+static const char *check_lock(const char *, const struct torture_case *c)
 {
-	(void)dir;
 	if (strcmp(ERR_TEXT(&c->err), "the lock was acquired twice") == 0)
 		return c->err.text;
 	return NULL;

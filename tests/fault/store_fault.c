@@ -177,9 +177,8 @@ static const char *no_leftover(const char *dir, const struct torture_case *c)
 	return check_others(dir);
 }
 
-static const char *still_pinned(const char *dir, const struct torture_case *c)
+static const char *still_pinned(const char *dir, const struct torture_case *)
 {
-	(void)c;
 	if (!torture_holds(dir, A, "aaa") || !torture_holds(dir, PIN, ""))
 		return "a pinned file was touched";
 	return check_others(dir);

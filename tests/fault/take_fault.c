@@ -50,11 +50,9 @@ static void stream(struct grpc_call *c)
 	}
 }
 
-void grpc_run_all(struct http *h, struct grpc_call *const *calls, size_t n,
-                  const volatile sig_atomic_t *stop)
+void grpc_run_all(struct http *, struct grpc_call *const *calls, size_t n,
+                  const volatile sig_atomic_t *)
 {
-	(void)h;
-	(void)stop;
 	for (size_t i = 0; i < n; i++) {
 		struct grpc_call *c = calls[i];
 

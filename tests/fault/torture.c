@@ -223,11 +223,9 @@ static void count(struct trial *r, const char *bad, enum torture_mode mode,
 		(void)printf("FAILED %s\n", text);
 }
 
-static int remove_entry(const char *path, const struct stat *st, int type,
+static int remove_entry(const char *path, const struct stat *, int,
                         struct FTW *f)
 {
-	(void)st;
-	(void)type;
 	return f->level == 0 ? 0 : remove(path);
 }
 

@@ -33,11 +33,10 @@ static void require(bool fact)
 		abort();
 }
 
-static int on_begin(void *arg, size_t len, struct err *e)
+static int on_begin(void *arg, size_t len, struct err *)
 {
 	struct received *h = arg;
 
-	(void)e;
 	require(!h->open && len <= MESSAGE_MAX);
 	h->open = true;
 	h->want = len;
@@ -46,22 +45,20 @@ static int on_begin(void *arg, size_t len, struct err *e)
 	return 0;
 }
 
-static int on_bytes(void *arg, const void *data, size_t len, struct err *e)
+static int on_bytes(void *arg, const void *data, size_t len, struct err *)
 {
 	struct received *h = arg;
 
-	(void)e;
 	require(h->open && len > 0 && len <= h->want - h->got);
 	h->got += len;
 	buf_append(&h->all, data, len);
 	return 0;
 }
 
-static int on_end(void *arg, struct err *e)
+static int on_end(void *arg, struct err *)
 {
 	struct received *h = arg;
 
-	(void)e;
 	require(h->open && h->got == h->want);
 	h->open = false;
 	h->ended++;

@@ -31,22 +31,20 @@ static void require(bool fact)
 		abort();
 }
 
-static int on_size(void *arg, uint64_t image_bytes, struct err *e)
+static int on_size(void *arg, uint64_t image_bytes, struct err *)
 {
 	struct image *im = arg;
 
-	(void)e;
 	require(++im->sizes == 1 && im->data.len == 0);
 	require(image_bytes > 0 && image_bytes % 512 == 0);
 	im->size = image_bytes;
 	return 0;
 }
 
-static int on_data(void *arg, const void *data, size_t len, struct err *e)
+static int on_data(void *arg, const void *data, size_t len, struct err *)
 {
 	struct image *im = arg;
 
-	(void)e;
 	require(im->sizes == 1 && len > 0);
 	require(len <= im->size - im->data.len);
 	buf_append(&im->data, data, len);

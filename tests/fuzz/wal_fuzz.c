@@ -19,11 +19,8 @@ static void evaluate(const void *request, size_t len)
 		abort();
 }
 
-static int on_entry(void *arg, const struct wal_tail_entry *entry,
-                    struct err *e)
+static int on_entry(void *, const struct wal_tail_entry *entry, struct err *)
 {
-	(void)arg;
-	(void)e;
 	evaluate(entry->request, entry->len);
 	return 0;
 }

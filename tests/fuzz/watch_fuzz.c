@@ -26,13 +26,10 @@ static void require(bool fact)
 		abort();
 }
 
-static int on_begin(void *arg, uint64_t cluster_id, uint64_t revision,
-                    struct err *e)
+static int on_begin(void *arg, uint64_t, uint64_t revision, struct err *)
 {
 	struct outcome *o = arg;
 
-	(void)e;
-	(void)cluster_id;
 	require(++o->begins == 1 && o->rows == 0);
 	if (o->from == 0)
 		o->from = revision + 1;
@@ -40,11 +37,10 @@ static int on_begin(void *arg, uint64_t cluster_id, uint64_t revision,
 }
 
 static int on_row(void *arg, const struct revision *r, const void *value,
-                  size_t len, struct err *e)
+                  size_t len, struct err *)
 {
 	struct outcome *o = arg;
 
-	(void)e;
 	require(o->begins == 1 && len > 0);
 	if (o->rows == 0)
 		require(r->main == o->from && r->sub == 0);
@@ -58,11 +54,10 @@ static int on_row(void *arg, const struct revision *r, const void *value,
 	return 0;
 }
 
-static int on_whole(void *arg, struct err *e)
+static int on_whole(void *arg, struct err *)
 {
 	struct outcome *o = arg;
 
-	(void)e;
 	require(o->rows > 0);
 	o->wholes++;
 	return 0;

@@ -177,9 +177,8 @@ static int check_size(const struct tar_entry *p, struct err *e)
 	               " bytes", p->name, max_of(p->role));
 }
 
-static int add_length(void *sum, const void *data, size_t len, struct err *e)
+static int add_length(void *sum, const void *, size_t len, struct err *e)
 {
-	(void)data;
 	*(uint64_t *)sum += len;
 	return interrupt_check(e);
 }

@@ -26,7 +26,7 @@ void name_make(char out[NAME_MAX_LEN + 1], int64_t when, const char *node,
 {
 	char clean[NAME_NODE_MAX + 1];
 	time_t t = (time_t)when;
-	struct tm tm = { 0 };
+	struct tm tm = {};
 
 	name_node(node, clean);
 	(void)gmtime_r(&t, &tm);
@@ -79,7 +79,7 @@ static bool to_seconds(struct tm tm, int64_t *out)
 /* Parse a date and time, with '-' and ':' separators if `marks` is set. */
 static const char *calendar(const char *s, bool marks, int64_t *out)
 {
-	struct tm tm = { 0 };
+	struct tm tm = {};
 	int year = 0, month = 0;
 
 	s = number(s, 4, &year);

@@ -37,10 +37,9 @@ static int add(struct snapshot_writer *s, const void *data, size_t len,
 	return tarball_zip_write(((struct rkezip_out *)s)->z, data, len, e);
 }
 
-static int end(struct snapshot_writer *s, const struct tar_entry *p,
+static int end(struct snapshot_writer *s, const struct tar_entry *,
                struct err *e)
 {
-	(void)p;
 	return tarball_zip_end(((struct rkezip_out *)s)->z, e);
 }
 

@@ -291,7 +291,7 @@ int snapshot_parts_node_files(const struct snapshot_file *f,
                               const char *identity, struct node_tar *out,
                               struct err *e)
 {
-	AUTO(snapshot_parts_clear) struct snapshot_parts p = { 0 };
+	AUTO(snapshot_parts_clear) struct snapshot_parts p = {};
 	const struct buf *tar = &p.parts[TAR_ENTRY_NODE_FILES];
 
 	if (snapshot_parts_read(f, identity, &p, e) < 0) {

@@ -65,7 +65,7 @@ uint32_t timeline_differs_bit(struct timeline_id earlier,
 /* Write the ID in the form "2-9c1d2a3f" and return `out`. */
 const char *timeline_format(struct timeline_id id, char out[TIMELINE_TEXT]);
 /* The same without a buffer; see shown.h. */
-#define SHOWN_TIMELINE(id) timeline_format(id, (char[TIMELINE_TEXT]){ 0 })
+#define SHOWN_TIMELINE(id) timeline_format(id, (char[TIMELINE_TEXT]){})
 /* Return false, with `out` unchanged, unless `text` has that form. */
 bool timeline_parse(const char *text, struct timeline_id *out);
 

@@ -46,7 +46,7 @@ void trust_set_settings(const struct trust_settings *s)
 /* Other users can list the signers, but cannot read the private key. */
 static int load(struct age_keys *k, struct err *e)
 {
-	AUTO(age_signer_clear) struct age_signer own = { .public = { 0 } };
+	AUTO(age_signer_clear) struct age_signer own = { .public = {} };
 
 	if (policy.lacks_memory)
 		return err_nomem(e);

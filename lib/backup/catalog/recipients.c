@@ -36,7 +36,7 @@ void recipients_from_manifest(struct recipients *out, const struct manifest *m,
 void recipients_from_list(struct recipients *out, const char *list,
                           const char *signing_key_file)
 {
-	AUTO(age_signer_clear) struct age_signer own = { .public = { 0 } };
+	AUTO(age_signer_clear) struct age_signer own = { .public = {} };
 	struct age_keys keys = AGE_KEYS_INIT;
 	struct err invalid = ERR_INIT;  /* the keys then stay unknown */
 	char key[AGE_KEY_TEXT];

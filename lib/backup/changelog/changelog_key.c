@@ -8,7 +8,7 @@ int changelog_key_make(struct age_crypt *c, const char *recipients,
                        const struct age_note *note, struct buf *out,
                        struct err *e)
 {
-	AUTO_KEY unsigned char key[AGE_CRYPT_KEY] = { 0 };
+	AUTO_KEY unsigned char key[AGE_CRYPT_KEY] = {};
 	AUTO(age_file_close) struct age_file f = AGE_FILE_INIT;
 	AUTO(age_key_clear) struct age_keys to = { .signer = signer };
 
@@ -28,12 +28,11 @@ struct text {
 };
 
 static int read_text(void *arg, void *to, size_t capacity, size_t *out_len,
-                     struct err *e)
+                     struct err *)
 {
 	struct text *t = arg;
 	size_t left = t->from->len - t->at;
 
-	(void)e;
 	*out_len = capacity < left ? capacity : left;
 	if (*out_len > 0)
 		(void)memcpy(to, t->from->data + t->at, *out_len);

@@ -140,10 +140,8 @@ static void set_result(const struct chain_check *j, bool compared, uint64_t to,
 			       : ", but encrypted and not compared");
 }
 
-static int skip_row(void *arg, const struct changelog_reader_item *row,
-                    struct err *e)
+static int skip_row(void *, const struct changelog_reader_item *, struct err *)
 {
-	(void)arg, (void)row, (void)e;
 	return 0;
 }
 

@@ -170,8 +170,8 @@ static int add(struct changelog_writer *c,
 	uint32_t len;
 
 	if (r->value_len > CHANGELOG_FORMAT_VALUE_MAX ||
-	    __builtin_add_overflow(c->records_len, CHANGELOG_FORMAT_RECORD +
-	                           r->key_len + r->value_len, &len))
+	    ckd_add(&len, c->records_len,
+	            CHANGELOG_FORMAT_RECORD + r->key_len + r->value_len))
 		return err_set(e, ERR_LIMIT, "too many changes in one section");
 	changelog_format_put_record(r, head);
 	if (check_stream(c, e) < 0 ||

@@ -376,7 +376,7 @@ static int run_check(struct builder *j, struct err *e)
 	    (!o->check_always && !j->in.image.sum.has_encrypted))
 		return 0;
 	if (tree_open(&t, j->to.db, e) < 0 ||
-	    keyspace_open(&v, &t, &(struct keyspace_options){ 0 }, e) < 0)
+	    keyspace_open(&v, &t, &(struct keyspace_options){}, e) < 0)
 		return -1;
 	return o->check(o->arg, &v, &j->r->warnings, e);
 }

@@ -295,7 +295,6 @@ void database_close(struct database *d)
 	*d = (struct database)DATABASE_INIT;
 }
 
-void database_no_notice(const char *line)
+void database_no_notice(const char *)
 {
-	(void)line;
 }

@@ -66,7 +66,7 @@ static int inspect_keys(struct exporter *x, struct err *e)
 	AUTO(keyspace_close) struct keyspace v = KEYSPACE_INIT;
 
 	if (tree_open(&t, x->file.fd, e) < 0 ||
-	    keyspace_open(&v, &t, &(struct keyspace_options){ 0 }, e) < 0)
+	    keyspace_open(&v, &t, &(struct keyspace_options){}, e) < 0)
 		return -1;
 	x->r->origin = cluster_origin_of(&v);
 	return x->o->check != NULL ? x->o->check(x->o->arg, &v, e) : 0;

@@ -26,7 +26,7 @@ static int invalid(const char *text, struct err *e)
 
 static long utc_offset_s(time_t t)
 {
-	struct tm tm = { 0 };
+	struct tm tm = {};
 
 	(void)localtime_r(&t, &tm);
 	return tm.tm_gmtoff;
@@ -128,7 +128,7 @@ static bool find_day(const struct time_scan *t, int tm_year, time_t *out_s)
 static bool find_recent_day(const struct time_scan *t, time_t wall_now,
                             time_t *out_s)
 {
-	struct tm now = { 0 };
+	struct tm now = {};
 
 	(void)gmtime_r(&wall_now, &now);
 	for (int year = now.tm_year; year >= 70; year--)
@@ -161,7 +161,7 @@ static int from_fields(const struct time_scan *t, int64_t now_ms,
                        int64_t since_ms, int64_t *out_ms, struct err *e)
 {
 	const time_t wall_now = wall_time(t, now_ms);
-	struct tm day = { 0 };
+	struct tm day = {};
 	time_t day_s = 0;
 	bool exists = true;
 

@@ -16,10 +16,8 @@ bool key_check_is_needed(const struct key_set *keys,
 	return sum->has_encrypted || keys->config.rejects_plaintext;
 }
 
-static enum keyspace_keep keep_encrypted(const void *arg,
-                                         const struct record *r)
+static enum keyspace_keep keep_encrypted(const void *, const struct record *r)
 {
-	(void)arg;
 	return record_is_encrypted(r) || etcd_prefix_is_marker(r)
 	       ? KEYSPACE_ROW : KEYSPACE_KEY;
 }

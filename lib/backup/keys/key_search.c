@@ -82,7 +82,7 @@ static int add_source(const struct request *q, const char *label,
 static int try_snapshot(const struct request *q, const struct catalog_entry *en,
                         struct err *e)
 {
-	AUTO(snapshot_parts_clear) struct snapshot_parts in = { 0 };
+	AUTO(snapshot_parts_clear) struct snapshot_parts in = {};
 	struct err why = ERR_INIT;
 	struct snapshot_file file;
 

@@ -175,7 +175,7 @@ const char *field_manager_changed(const struct field_manager_list *now,
                                   const struct field_manager_mark *before,
                                   size_t count)
 {
-	bool flagged[FIELD_MANAGER_ENTRIES] = { 0 };
+	bool flagged[FIELD_MANAGER_ENTRIES] = {};
 
 	/* Lifeboat has only returned its fields to their old managers. */
 	if (has_temporary(before, count) &&
@@ -189,7 +189,7 @@ const char *field_manager_changed(const struct field_manager_list *now,
 const char *field_manager_since(const struct field_manager_list *now,
                                 int64_t time_ms)
 {
-	bool flagged[FIELD_MANAGER_ENTRIES] = { 0 };
+	bool flagged[FIELD_MANAGER_ENTRIES] = {};
 
 	for (size_t i = 0; i < now->count; i++)
 		flagged[i] = now->marks[i].time_s > time_ms / 1000;

@@ -229,11 +229,10 @@ struct root {
 };
 
 static int on_bucket(void *arg, const struct page *p,
-                     const struct page_item *it, struct err *e)
+                     const struct page_item *it, struct err *)
 {
 	struct root *root = arg;
 
-	(void)e;
 	if (it == NULL || !it->is_bucket || db_check_zeros_in(p, p->size, it)) {
 		root->damaged = true;
 		return 0;

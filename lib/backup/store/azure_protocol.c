@@ -67,14 +67,13 @@ static int add_shared_key(const struct s3_request *r, const struct s3_keys *k,
 }
 
 static int sign(const struct s3_request *r, const struct s3_keys *keys,
-                const char *region, int64_t now, struct buf *target,
+                const char *, int64_t now, struct buf *target,
                 struct strvec *headers, struct err *e)
 {
 	const bool has_query = r->query != NULL && r->query->count > 0;
-	struct tm tm = { 0 };
+	struct tm tm = {};
 	char date[64] = "";
 
-	(void)region;
 	(void)gmtime_r(&(time_t){ now }, &tm);
 	(void)strftime(date, sizeof(date), "%a, %d %b %Y %H:%M:%S GMT", &tm);
 	strvec_add_all(headers, r->headers);
@@ -96,9 +95,8 @@ static int sign(const struct s3_request *r, const struct s3_keys *keys,
 	return strvec_check(headers, e);
 }
 
-static const char *permission_for(const struct s3 *s, const struct s3_call *c)
+static const char *permission_for(const struct s3 *, const struct s3_call *c)
 {
-	(void)s;
 	if (s3_has_method(c, "DELETE"))
 		return "the SAS permission 'd' or the role Storage Blob Data "
 		       "Contributor, unless the destination has 'append_only: "

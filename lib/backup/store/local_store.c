@@ -252,7 +252,7 @@ static int compare(struct store *s, const char *name,
 static int put(struct store *s, const char *name, int fd, struct err *e)
 {
 	const struct local_store *f = (const struct local_store *)s;
-	unsigned char md[DIGEST_LEN] = { 0 }, copied[DIGEST_LEN];
+	unsigned char md[DIGEST_LEN] = {}, copied[DIGEST_LEN];
 	AUTO(atomic_file_close) struct atomic_file copy = ATOMIC_FILE_INIT;
 
 	if (atomic_file_open_in(&copy, f->fd, f->path, name, 0600, e) < 0 ||

@@ -26,11 +26,10 @@ static void on_header(void *arg, const char *name, const char *value)
 		digest_hex(md, sizeof(md), h->sha256);
 }
 
-static int match_key(void *arg, const struct s3_list_item *i, struct err *e)
+static int match_key(void *arg, const struct s3_list_item *i, struct err *)
 {
 	const char **unlisted = arg;
 
-	(void)e;
 	if (*unlisted != NULL && strcmp(i->key, *unlisted) == 0)
 		*unlisted = NULL;
 	return 0;

@@ -183,11 +183,10 @@ static void put_key(struct buf *out, const char *key)
 	buf_puts(out, "</Key></Object>");
 }
 
-static void count_deleted(void *arg, const char *path, const char *text)
+static void count_deleted(void *arg, const char *path, const char *)
 {
 	size_t *count = arg;
 
-	(void)text;
 	*count += strcmp(path, "Deleted") == 0;
 }
 

@@ -21,7 +21,7 @@ static const struct sftp_store *of(const struct store *s)
 	return (const struct sftp_store *)s;
 }
 
-#define PATH_OF(s, name) path_of(s, name, (char[PATH_SIZE]){ 0 })
+#define PATH_OF(s, name) path_of(s, name, (char[PATH_SIZE]){})
 static const char *path_of(const struct store *s, const char *name,
                            char out[PATH_SIZE])
 {
@@ -138,11 +138,10 @@ struct block {
 };
 
 static int copy_chunk(void *arg, uint64_t at, const void *data, size_t len,
-                      struct err *e)
+                      struct err *)
 {
 	const struct block *b = arg;
 
-	(void)e;
 	(void)memcpy(b->data + (at - b->at), data, len);
 	return 0;
 }

@@ -13,7 +13,7 @@ enum { DAY_S = STORE_RECENT_DAY_S, DATE_LEN = 16, YEAR_LEN = 4 };
 /* Return the date that a file or its auxiliary file is named after, or -1. */
 static int64_t date_of(const char *name)
 {
-	struct tm tm = { 0 };
+	struct tm tm = {};
 
 	name += name[0] == '.';
 	if (strspn(name, "0123456789") != 8 || !strptime(name, DATE "-", &tm))

@@ -61,7 +61,7 @@ int store_sidecar_write(struct store *s, char path[STORE_NAME_MAX + 1],
                         const struct buf *text, struct err *e)
 {
 	const size_t stem = strlen(path) - strlen(SUFFIX);
-	const struct buf empty = { .data = (char[1]){ 0 } };
+	const struct buf empty = { .data = (char[1]){} };
 	long number = FIRST;
 
 	if (store_sidecar_find(s, path, true, e) < 0)

@@ -46,7 +46,7 @@ struct take_hashkv {
 	struct consistency_member answer[ETCD_DISCOVERY_MEMBERS];
 	bool used_peers;                /* see etcd_peer.h */
 };
-_Static_assert((int)ETCD_DISCOVERY_MEMBERS == (int)MANIFEST_MEMBERS, "all fit");
+static_assert((int)ETCD_DISCOVERY_MEMBERS == (int)MANIFEST_MEMBERS, "all fit");
 
 /* Query all endpoints, choose one and list the members. Fills `status`,
  * `endpoint` and `members`. */

@@ -144,13 +144,12 @@ static void compare_put(const struct suspects *all,
 }
 
 static int compare_entry(void *arg, const struct wal_tail_entry *entry,
-                         struct err *e)
+                         struct err *)
 {
 	const struct protobuf_field body =
 		request_body(entry->request, entry->len);
 	struct request_writes w;
 
-	(void)e;
 	for (request_writes_begin(&w, &body); request_writes_next(&w);)
 		compare_put(arg, &w.op);
 	return 0;

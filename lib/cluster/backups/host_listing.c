@@ -146,7 +146,7 @@ int host_listing_print(const char *dir, struct buf *out, struct err *e)
 	               json_text_at(json_member(j, #field), ""));
 #define GET_NUMBER(field) \
 	rc |= json_get_hex(json_member(j, #field), "", &number, e); \
-	out->field = (__typeof__(out->field))number;
+	out->field = (typeof(out->field))number;
 
 int host_listing_entry(const struct json *j, struct catalog_entry *out,
                        struct err *e)

@@ -215,12 +215,11 @@ static int stat_received(struct store *s, const char *name,
 	return 0;
 }
 
-static int list_received(struct store *s, const char *directory,
+static int list_received(struct store *s, const char *,
                          struct store_list *out, struct err *e)
 {
 	const struct store_list *all = &((struct transfer *)s)->later;
 
-	(void)directory;
 	for (size_t i = 0; i < all->count; i++) {
 		if (store_list_add(out, e) == NULL)
 			return -1;
@@ -333,12 +332,11 @@ static int open_file(struct store *s, const char *name, int *out_fd,
 	return *out_fd < 0 ? err_sys(e, "cannot open '%s'", name) : 0;
 }
 
-static int glance(struct store *s, const struct store_item *i, size_t end,
+static int glance(struct store *s, const struct store_item *i, size_t,
                   int *out_fd, struct err *e)
 {
 	const char *hex = json_text_at(find_file(s, i->name), "start");
 
-	(void)end;
 	if (i->size > strlen(hex) / 2)
 		return open_file(s, i->name, out_fd, e);
 	return open_auxiliary(s, i->name, hex, out_fd, e);

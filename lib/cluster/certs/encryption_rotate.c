@@ -82,7 +82,7 @@ static int add_key(struct encryption_config *x, struct err *e)
 
 int encryption_rotate_first(struct state *s, struct err *e)
 {
-	AUTO(encryption_config_clear) struct encryption_config x = { 0 };
+	AUTO(encryption_config_clear) struct encryption_config x = {};
 
 	if (add_key(&x, e) < 0)
 		return -1;
@@ -91,7 +91,7 @@ int encryption_rotate_first(struct state *s, struct err *e)
 
 int encryption_rotate_begin(struct state *s, struct err *e)
 {
-	AUTO(encryption_config_clear) struct encryption_config x = { 0 };
+	AUTO(encryption_config_clear) struct encryption_config x = {};
 
 	if (s->encryption_next[0] != '\0')
 		return 0;
@@ -103,7 +103,7 @@ int encryption_rotate_begin(struct state *s, struct err *e)
 
 int encryption_rotate_switch(struct state *s, struct err *e)
 {
-	AUTO(encryption_config_clear) struct encryption_config x = { 0 };
+	AUTO(encryption_config_clear) struct encryption_config x = {};
 	struct encryption_config_key next;
 	size_t i = 0;
 
@@ -152,8 +152,8 @@ static bool has_key(const struct encryption_config *x,
 
 bool encryption_rotate_drops(const struct buf *old, const struct buf *new)
 {
-	AUTO(encryption_config_clear) struct encryption_config old_keys = { 0 };
-	AUTO(encryption_config_clear) struct encryption_config new_keys = { 0 };
+	AUTO(encryption_config_clear) struct encryption_config old_keys = {};
+	AUTO(encryption_config_clear) struct encryption_config new_keys = {};
 	bool drops = false;
 
 	usable_keys(old, &old_keys);

@@ -37,11 +37,10 @@ struct prompt {
 };
 
 /* OpenSSL may call this once for each key format that it tries. */
-static int on_phrase(char *to, int size, int writing, void *arg)
+static int on_phrase(char *to, int size, int, void *arg)
 {
 	struct prompt *q = arg;
 
-	(void)writing;
 	if (!q->asked)
 		q->rc = q->phrase->get(q->phrase->arg, q->file, &q->passphrase,
 		                       q->e);

@@ -79,7 +79,7 @@ int state_put(struct state *s, const char *name, struct cert_pair *pair,
 
 int state_set_signing_key(struct state *s, const char *pem, struct err *e)
 {
-	AUTO(age_signer_clear) struct age_signer key = { .public = { 0 } };
+	AUTO(age_signer_clear) struct age_signer key = { .public = {} };
 
 	file_wipe(&s->signing_key);
 	s->signer[0] = '\0';

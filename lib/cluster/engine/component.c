@@ -109,7 +109,7 @@ int component_remove(struct fleet_host *h, const char *name, struct err *e)
 
 int component_remove_containers(struct fleet_host *h, bool pods, struct err *e)
 {
-	AUTO(service_names_clear) struct service_names names = { 0 };
+	AUTO(service_names_clear) struct service_names names = {};
 	const struct strvec *chosen = pods ? &names.pods : &names.managed;
 	int rc = h->services->list(h, &names, e);
 

@@ -27,9 +27,8 @@ static int make_dirs(struct fleet *f, struct err *e)
 	return 0;
 }
 
-static int open_transport(struct fleet_host *h, void *arg, struct err *e)
+static int open_transport(struct fleet_host *h, void *, struct err *e)
 {
-	(void)arg;
 	h->up = transport_choice_open(h, e) == 0;
 	return h->up ? 0 : -1;
 }

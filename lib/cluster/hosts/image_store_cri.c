@@ -24,7 +24,7 @@ static int find(struct fleet_host *h, const char *image,
                 char out_id[IMAGE_STORE_ID], struct err *e)
 {
 	AUTO(buf_close) struct buf id = BUF_INIT(BUF_MAX_LINE);
-	int rc = call(h, "find", image, (struct agent){ 0 }, &id, e);
+	int rc = call(h, "find", image, (struct agent){}, &id, e);
 
 	str_copy_upto(out_id, IMAGE_STORE_ID, id.len > 0 ? id.data : "",
 	              rc == 0 ? id.len : 0);
@@ -63,7 +63,7 @@ static int remove_image(struct fleet_host *h, const char *image, struct err *e)
 {
 	if (strcmp(image, DESIRED_OWN_IMAGE) == 0)
 		return transport_sudo_uninstall(h, e);
-	return call(h, "remove", image, (struct agent){ 0 }, NULL, e);
+	return call(h, "remove", image, (struct agent){}, NULL, e);
 }
 
 const struct image_store image_store_cri = {

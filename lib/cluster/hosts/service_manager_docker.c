@@ -164,7 +164,7 @@ static int stop(struct fleet_host *h, const char *name, unsigned grace_s,
 
 static int reload(struct fleet_host *h, const char *name, struct err *e)
 {
-	return post(h, name, "/kill?signal=HUP", (struct docker_call){ 0 }, e);
+	return post(h, name, "/kill?signal=HUP", (struct docker_call){}, e);
 }
 
 static int set_name(struct fleet_host *h, const char *name, const char *to,
@@ -173,7 +173,7 @@ static int set_name(struct fleet_host *h, const char *name, const char *to,
 	char action[200];
 
 	(void)snprintf(action, sizeof(action), "/rename?name=%.180s", to);
-	return post(h, name, action, (struct docker_call){ 0 }, e);
+	return post(h, name, action, (struct docker_call){}, e);
 }
 
 static int remove_container(struct fleet_host *h, const char *name,

@@ -40,7 +40,7 @@ static int list(struct fleet_host *h, struct service_names *out, struct err *e)
 
 static int has(struct fleet_host *h, const char *name, bool *out, struct err *e)
 {
-	AUTO(service_names_clear) struct service_names names = { 0 };
+	AUTO(service_names_clear) struct service_names names = {};
 	int rc = list(h, &names, e);
 
 	*out = strvec_has(&names.all, name);
@@ -121,10 +121,8 @@ static int logs(struct fleet_host *h, const char *name, bool with_stderr,
 }
 
 /* Each unit names its own slice. */
-static int cgroup(struct fleet_host *h, const char **out, struct err *e)
+static int cgroup(struct fleet_host *, const char **out, struct err *)
 {
-	(void)h;
-	(void)e;
 	*out = "";
 	return 0;
 }

@@ -49,7 +49,7 @@ int service_spec_check_name(const char *name, struct err *e) MUST_USE;
 const char *service_spec_host_name(const char *name,
                                    char out[SERVICE_SPEC_HOST_NAME]);
 #define SERVICE_SPEC_ON_HOST(name) \
-	service_spec_host_name(name, (char[SERVICE_SPEC_HOST_NAME]){ 0 })
+	service_spec_host_name(name, (char[SERVICE_SPEC_HOST_NAME]){})
 /* Convert a path that the service sees to the host's, with `prefix` before it.
  * Fails with ERR_MISSING for a static pod, whose files only its runtime has. */
 int service_spec_host_path(const struct service_spec *s, const char *prefix,

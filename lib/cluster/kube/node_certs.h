@@ -49,7 +49,7 @@ const struct node_cert *node_certs_first(const struct node_certs *all,
 /* Return a sentence about its expiry or its error, which is valid until the end
  * of the enclosing block. */
 #define NODE_CERTS_TEXT(c, now) \
-	node_certs_describe(c, now, (char[ERR_MESSAGE_MAX]){ 0 })
+	node_certs_describe(c, now, (char[ERR_MESSAGE_MAX]){})
 const char *node_certs_describe(const struct node_cert *c, int64_t now,
                                 char out[ERR_MESSAGE_MAX]);
 

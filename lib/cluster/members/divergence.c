@@ -25,12 +25,11 @@ const char *divergence_data_word(enum divergence_data data)
 
 /* A fleet_step. If a member does not respond, the error is recorded, but its
  * host still takes part in later steps. */
-static int request_status(struct fleet_host *h, void *arg, struct err *e)
+static int request_status(struct fleet_host *h, void *arg, struct err *)
 {
 	const struct query *q = arg;
 	struct divergence_one *own = &q->of[h->number];
 
-	(void)e;
 	own->answers = member_status(h, q->id, &own->is, &own->err) == 0;
 	return 0;
 }
@@ -53,7 +52,7 @@ static bool names_any(const struct buf *response,
 
 /* A fleet_step: query an unresponsive member on its peer port. An old member
  * that starts after a restore and finds no leader responds only there. */
-static int request_as_peer(struct fleet_host *h, void *arg, struct err *e)
+static int request_as_peer(struct fleet_host *h, void *arg, struct err *)
 {
 	const struct query *q = arg;
 	struct divergence_one *own = &q->of[h->number];
@@ -63,7 +62,6 @@ static int request_as_peer(struct fleet_host *h, void *arg, struct err *e)
 	};
 	struct err why = ERR_INIT;
 
-	(void)e;
 	if (!own->answers && tunnel_http_send(h, q->id, &c, &why) == 0 &&
 	    response.len > 0 && !names_any(&response, q->all))
 		own->data = DIVERGENCE_FOREIGN;

@@ -134,13 +134,12 @@ struct leader {
 	size_t host;
 };
 
-static int find_leader(struct fleet_host *h, void *arg, struct err *e)
+static int find_leader(struct fleet_host *h, void *arg, struct err *)
 {
 	struct etcd_maintenance_status s;
 	struct leader *l = arg;
 	struct err ignored = ERR_INIT;
 
-	(void)e;
 	if (member_status(h, l->id, &s, &ignored) == 0 &&
 	    etcd_maintenance_leads(&s))
 		l->host = h->number;

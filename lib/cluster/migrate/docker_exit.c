@@ -81,7 +81,7 @@ static int try_switch(const struct move *m, struct fleet_host *h, struct err *e)
  * recreates DESIRED_PROGRAMS. */
 static void cancel_switch(const struct move *m, struct fleet_host *h)
 {
-	AUTO(service_names_clear) struct service_names own = { 0 };
+	AUTO(service_names_clear) struct service_names own = {};
 	struct err why = ERR_INIT;
 	int rc = h->services->list(h, &own, &why);
 
@@ -180,7 +180,7 @@ static bool remains(const struct move *m, const struct service_names *names,
 static int check_idle(const struct move *m, struct fleet_host *docker,
                       struct err *e)
 {
-	AUTO(service_names_clear) struct service_names names = { 0 };
+	AUTO(service_names_clear) struct service_names names = {};
 	int rc = docker->services->list(docker, &names, e);
 
 	for (size_t i = 0; rc == 0 && i < names.all.count; i++) {
@@ -219,11 +219,10 @@ static int report_host(const struct move *m, struct fleet_host *h,
 	return 0;
 }
 
-static int find_transport(struct fleet_host *h, void *arg, struct err *e)
+static int find_transport(struct fleet_host *h, void *arg, struct err *)
 {
 	bool *uses_docker = arg;
 
-	(void)e;
 	*uses_docker = h->transport == &transport_docker;
 	return 0;
 }

@@ -147,11 +147,10 @@ int migrate_kubelets(struct migrate *h, struct rollout *r, struct err *e)
 }
 
 /* RKE's containers run again, and the state has the keys in these files. */
-static int clean(struct fleet_host *h, void *arg, struct err *e)
+static int clean(struct fleet_host *h, void *, struct err *e)
 {
 	AUTO(strvec_clear) struct strvec paths = STRVEC_INIT;
 
-	(void)arg;
 	strvec_add(&paths, KUBEADM_OWN);
 	node_files_kubeadm_list(&paths);
 	return agent_clean(h, &paths, e);

@@ -28,7 +28,7 @@ static int remove_containers(struct cleanup *j, struct fleet_host *h,
                              struct err *e)
 {
 	AUTO(desired_clear) struct desired d = { .count = 0 };
-	AUTO(service_names_clear) struct service_names names = { 0 };
+	AUTO(service_names_clear) struct service_names names = {};
 
 	if (desired_node(&j->session->c, &j->session->k, h->number, &d,
 	                 e) < 0 ||

@@ -97,9 +97,8 @@ static void put_volumes(struct jsonout *o, const struct desired_container *d)
 /* ---- the node ---- */
 
 static int put_init(const struct kubeadm_config *t, struct jsonout *o,
-                    struct err *e)
+                    struct err *)
 {
-	(void)e;
 	begin(t, o, "InitConfiguration");
 	/* kubeadm always creates a token, but Lifeboat's nodes do not use
 	 * it. */
@@ -169,13 +168,12 @@ static void put_control(const struct kubeadm_config *t, struct jsonout *o,
 }
 
 static int put_cluster(const struct kubeadm_config *t, struct jsonout *o,
-                       struct err *e)
+                       struct err *)
 {
 	const char *server = config_text(t->c,
 	                                 "kubeadm.control_plane_endpoint");
 	char text[128];
 
-	(void)e;
 	begin(t, o, "ClusterConfiguration");
 	k8s_release_release(t->k, text);
 	jsonout_str(o, "kubernetesVersion", text);
@@ -212,12 +210,11 @@ static int put_cluster(const struct kubeadm_config *t, struct jsonout *o,
 /* Lifeboat's kubelet flags override this, but nodes added with `kubeadm join`
  * have no other configuration. */
 static int put_kubelet(const struct kubeadm_config *t, struct jsonout *o,
-                       struct err *e)
+                       struct err *)
 {
 	const struct yaml_node *own = config_find(t->c,
 	                                          "kubeadm.kubelet_config");
 
-	(void)e;
 	jsonout_object(o, NULL);
 	jsonout_str(o, "apiVersion", "kubelet.config.k8s.io/v1beta1");
 	jsonout_str(o, "kind", "KubeletConfiguration");

@@ -275,10 +275,8 @@ void node_files_render_snapshotd(const struct node_files_render *t,
 
 /* ---- for the kubelet ---- */
 
-void node_files_render_groups(const struct node_files_render *t,
-                              struct buf *out)
+void node_files_render_groups(const struct node_files_render *, struct buf *out)
 {
-	(void)t;
 	buf_puts(out, desired_worker_groups());
 }
 

@@ -32,19 +32,17 @@ struct port_check {
 	                                 * `example` */
 };
 
-static int start_listeners(struct fleet_host *h, void *arg, struct err *e)
+static int start_listeners(struct fleet_host *h, void *, struct err *e)
 {
 	/* The ports of `needs`. */
 	const struct agent o =
 		AGENT_CALL("listen", "2379", "2380", "6443", "10250");
 
-	(void)arg;
 	return h->transport->start(h, &o, e);
 }
 
-static int stop_listeners(struct fleet_host *h, void *arg, struct err *e)
+static int stop_listeners(struct fleet_host *h, void *, struct err *e)
 {
-	(void)arg;
 	return h->transport->stop(h, e);
 }
 

@@ -45,10 +45,9 @@ static int edit_kubeconfig(const char *old, const char *from, const char *to,
 }
 
 /* A cluster that began with a single node may not have the setting. */
-static int edit_configuration(const char *old, const char *from, const char *to,
+static int edit_configuration(const char *old, const char *, const char *to,
                               struct buf *out, struct err *e)
 {
-	(void)from;
 	while (*old != '\0') {
 		const size_t len = strcspn(old, "\n");
 

@@ -267,13 +267,12 @@ struct unready {
 };
 
 /* The events of a DaemonSet do not name the node that lacks its Pod. */
-static int warn_of_event(void *arg, const struct json *event, struct err *e)
+static int warn_of_event(void *arg, const struct json *event, struct err *)
 {
 	const char *kind = json_text_at(event, "involvedObject.kind");
 	const char *reason = json_text_at(event, "reason");
 	struct unready *u = arg;
 
-	(void)e;
 	if (!is_renewed(event, u->revision) ||
 	    (!str_has_prefix(reason, "Failed") &&
 	     strcmp(reason, "BackOff") != 0))

@@ -80,7 +80,7 @@ void node_plan_match(struct node_plan *plans, size_t count,
 static bool share_prefix(const char *a, const char *b, int64_t bits)
 {
 	const int family = strchr(a, ':') != NULL ? AF_INET6 : AF_INET;
-	unsigned char x[16] = { 0 }, y[16] = { 0 };
+	unsigned char x[16] = {}, y[16] = {};
 
 	if (inet_pton(family, a, x) != 1 || inet_pton(family, b, y) != 1)
 		return false;

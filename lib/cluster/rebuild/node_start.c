@@ -270,12 +270,11 @@ static int check_keepalived(const struct node_tar *files, const char *path,
 	return 0;
 }
 
-static int check_virtual_ip(const char *root, const struct node_tar *files,
+static int check_virtual_ip(const char *, const struct node_tar *files,
                             struct err *e)
 {
 	struct err invalid = ERR_INIT;  /* the kubelet ignores such a file */
 
-	(void)root;
 	for (size_t i = 0; i < files->count; i++) {
 		const struct node_tar_file *f = &files->list[i];
 		AUTO(launch_clear) struct launch l = LAUNCH_INIT;

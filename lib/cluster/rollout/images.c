@@ -13,7 +13,7 @@
 static int pull(void *arg, const void **out_data, size_t *out_len,
                 struct err *e)
 {
-	static __thread char chunk[64 << 10];
+	static thread_local char chunk[64 << 10];
 	ssize_t n;
 
 	do

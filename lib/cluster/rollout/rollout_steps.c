@@ -88,10 +88,9 @@ static int switch_servers(struct session *session, bool run, struct err *e)
 	return 0;
 }
 
-static int may_stop_etcd(struct fleet_host *h, const char *name, void *arg,
+static int may_stop_etcd(struct fleet_host *h, const char *, void *arg,
                          struct err *e)
 {
-	(void)name;
 	return quorum_can_stop(h, arg, e);
 }
 
@@ -126,7 +125,7 @@ static int replace_members(struct rollout *r, struct deploy *p, struct err *e)
 	size_t last = quorum_leader(r->session), failed = 0;
 	struct fleet *f = &r->session->fleet;
 	struct err ignored = ERR_INIT;
-	bool was_down[CONFIG_NODES_MAX] = { 0 };
+	bool was_down[CONFIG_NODES_MAX] = {};
 
 	p->may_stop = may_stop_live_etcd;
 	p->arg = r->session;
@@ -193,11 +192,10 @@ int rollout_steps_etcd(struct rollout *r, struct err *e)
 /* Take an API server off the load balancer before it stops, or clients that
  * have just connected would see an error. */
 static int unbalance_api(struct fleet_host *h, const char *name, void *arg,
-                         struct err *e)
+                         struct err *)
 {
 	struct session *session = arg;
 
-	(void)e;
 	if (strcmp(name, "kube-apiserver") != 0)
 		return 0;
 	if ((h->node->roles & CONFIG_CONTROL) == 0)

@@ -9,7 +9,7 @@
 int service_move_is_pending(struct fleet_host *h, const char *name, bool *out,
                             struct err *e)
 {
-	AUTO(service_names_clear) struct service_names names = { 0 };
+	AUTO(service_names_clear) struct service_names names = {};
 	struct err ignored = ERR_INIT;
 	struct fleet_host *docker = NULL;
 	int rc;

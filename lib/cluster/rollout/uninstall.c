@@ -20,7 +20,7 @@ EMBED_FILE(clean_network_script, "share/hosts/clean_network.sh");
 int uninstall_look(struct fleet_host *h, struct uninstall_count *out,
                    struct err *e)
 {
-	AUTO(service_names_clear) struct service_names names = { 0 };
+	AUTO(service_names_clear) struct service_names names = {};
 	const struct json *look = NULL;
 	int rc = kubeadm_host_look(h, &look, e) < 0 ? -1
 	         : h->services->list(h, &names, e);

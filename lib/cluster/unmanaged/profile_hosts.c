@@ -56,12 +56,11 @@ void profile_hosts_read_ca(struct fleet *f, char out[CERT_PEM_HASH])
 	out[0] = '\0';
 }
 
-static int check_host(struct fleet_host *h, void *arg, struct err *e)
+static int check_host(struct fleet_host *h, void *, struct err *e)
 {
 	const struct profile *p = profile_choice.used;
 	char pem[CA_MAX], hash[CERT_PEM_HASH];
 
-	(void)arg;
 	if (!read_ca(h, pem, hash) || profile_hosts_has_ca(pem, p->ca_hash))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "%s does not belong to the cluster of "

@@ -29,4 +29,4 @@ enum { CHECK_ERRORS_KEY = 96 };
 const char *check_errors_key(const void *key, size_t len, char *out);
 /* The same without a buffer; see shown.h. */
 #define SHOWN_DB_KEY(key, len) \
-	check_errors_key(key, len, (char[CHECK_ERRORS_KEY]){ 0 })
+	check_errors_key(key, len, (char[CHECK_ERRORS_KEY]){})

@@ -52,7 +52,7 @@ static bool copy_tree(struct copier *c, uint64_t id, const char *name)
 static int try_copy(int *fd, const char *name, struct err *e)
 {
 	AUTO(memfile_close) struct memfile copy = MEMFILE_INIT;
-	unsigned char head[HEAD] = { 0 }, later[HEAD] = { 0 };
+	unsigned char head[HEAD] = {}, later[HEAD] = {};
 	struct copier c = { .from = *fd, .budget = PAGES_MAX };
 	const ssize_t len = file_read_at(*fd, head, HEAD, 0);
 	struct err ignored = ERR_INIT;

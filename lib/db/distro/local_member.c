@@ -17,12 +17,11 @@ static bool is_local(const char *url)
 }
 
 /* The scheme is ignored, because etcdctl does not require one. */
-static int compare_url(void *arg, const char *own, struct err *e)
+static int compare_url(void *arg, const char *own, struct err *)
 {
 	struct comparison *c = arg;
 	const char *url = c->endpoint;
 
-	(void)e;
 	if (is_local(own) && is_local(url))
 		c->equal |= strcmp(strrchr(own, ':'), strrchr(url, ':')) == 0;
 	else

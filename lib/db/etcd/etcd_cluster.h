@@ -34,7 +34,7 @@ const char *etcd_cluster_label(const char *name, uint64_t id,
                                char out[ETCD_CLUSTER_LABEL]);
 /* The same without a buffer; see shown.h.  The name is not escaped. */
 #define MEMBER_LABEL(name, id) \
-	etcd_cluster_label(name, id, (char[ETCD_CLUSTER_LABEL]){ 0 })
+	etcd_cluster_label(name, id, (char[ETCD_CLUSTER_LABEL]){})
 
 /* List the members. `endpoint` may be ETCD_CLIENT_ANY. A linearizable list
  * needs quorum. Otherwise, and always with etcd 3.4, it is the member's local

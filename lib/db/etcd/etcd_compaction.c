@@ -12,7 +12,7 @@ enum { NUMBER_MAX = 20 };
 
 static bool is_since(const char *version, unsigned patch)
 {
-	unsigned v[3] = { 0 };
+	unsigned v[3] = {};
 
 	return sscanf(version, "%u.%u.%u", &v[0], &v[1], &v[2]) == 3 &&
 	       (v[0] > 3 || (v[0] == 3 && (v[1] > 5 ||

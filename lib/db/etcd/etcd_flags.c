@@ -32,7 +32,7 @@ const struct cli_group etcd_flags_group = { .opts = opts };
 /* ETCDCTL_USER may contain the password, so it never enters the settings. */
 static const char *user_of(const struct etcd_flags *f)
 {
-	static _Thread_local char name[256];
+	static thread_local char name[256];
 	const char *text = env_get("ETCDCTL_USER");
 
 	if (f->user != NULL || text == NULL)

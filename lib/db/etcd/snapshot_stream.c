@@ -33,7 +33,7 @@ static int learn_size(struct snapshot_stream *s, struct err *e)
 {
 	uint64_t size;
 
-	if (__builtin_add_overflow(s->remaining, s->blob_len, &size) ||
+	if (ckd_add(&size, s->remaining, s->blob_len) ||
 	    size > INT64_MAX || size == 0 || size % 512 != 0)
 		return err_set(e, ERR_REMOTE, "snapshot: the server announced %"
 		               PRIu64 " + %" PRIu64 " bytes, which is not a "
@@ -117,12 +117,10 @@ int snapshot_stream_finish(const struct snapshot_stream *s, struct err *e)
 
 /* ---- protobuf parsing, byte by byte except for blobs ---- */
 
-int snapshot_stream_begin(void *arg, size_t len, struct err *e)
+int snapshot_stream_begin(void *arg, size_t, struct err *)
 {
 	struct snapshot_stream *s = arg;
 
-	(void)len;
-	(void)e;
 	s->state = AT_KEY;
 	s->shift = 0;
 	s->varint = 0;

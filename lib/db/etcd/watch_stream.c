@@ -158,12 +158,10 @@ static int take_field(struct watch_stream *s, const struct protobuf_field *f,
 
 /* ---- grpc_frame_sink callbacks ---- */
 
-int watch_stream_begin(void *arg, size_t len, struct err *e)
+int watch_stream_begin(void *arg, size_t, struct err *)
 {
 	struct watch_stream *s = arg;
 
-	(void)len;
-	(void)e;
 	buf_clear(&s->held);
 	s->created = s->cancel = s->fragment = s->rows = false;
 	s->compacted = 0;

@@ -41,11 +41,10 @@ static void signal_and_unlock(struct watch_thread *t)
 /* ---- in the thread ---- */
 
 static int on_begin(void *arg, uint64_t cluster_id, uint64_t revision,
-                    struct err *e)
+                    struct err *)
 {
 	struct watch_thread *t = arg;
 
-	(void)e;
 	(void)pthread_mutex_lock(&t->lock);
 	t->begun = true;
 	t->cluster_id = cluster_id;
@@ -78,11 +77,10 @@ static int on_row(void *arg, const struct revision *r, const void *value,
 	return rc;
 }
 
-static int on_whole(void *arg, struct err *e)
+static int on_whole(void *arg, struct err *)
 {
 	struct watch_thread *t = arg;
 
-	(void)e;
 	(void)pthread_mutex_lock(&t->lock);
 	t->whole = t->last;
 	signal_and_unlock(t);

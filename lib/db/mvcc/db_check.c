@@ -238,7 +238,7 @@ static int visit_inline(struct db_check *c, struct db_check_bucket *b,
                         uint64_t page, const struct page_item *it,
                         struct err *e)
 {
-	struct scan_leaf sum = { 0 };
+	struct scan_leaf sum = {};
 	enum page_fault fault;
 	struct page p;
 

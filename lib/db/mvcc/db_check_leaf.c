@@ -97,9 +97,9 @@ int db_check_leaf_row(struct record *out, const struct revision *at,
 static int log_row(struct db_check *c, const struct page_item *it,
                    enum row_fault *fault, struct err *e)
 {
-	struct revision rev = { 0 };
-	struct record rec = { 0 };
-	struct row row = { 0 };
+	struct revision rev = {};
+	struct record rec = {};
+	struct row row = {};
 
 	if (!revision_parse(&rev, it->key, it->key_len))
 		*fault = ROW_KEY;
@@ -160,7 +160,7 @@ static int sum_others(struct db_check *c, const struct page *p,
                       struct scan_leaf *sum, struct err *e)
 {
 	bool leases = sum->kind == DB_CHECK_LEAF_LEASES;
-	struct row edge = { 0 };
+	struct row edge = {};
 
 	for (unsigned i = 0; i < p->count; i++) {
 		struct page_item it = page_item(p, i);

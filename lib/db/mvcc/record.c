@@ -82,7 +82,7 @@ bool record_parse_lease(struct record_lease *l, const void *data, size_t len)
 {
 	const unsigned char *at = data, *end = at + len;
 	struct protobuf_field f;
-	struct record_lease got = { 0 };
+	struct record_lease got = {};
 
 	while (at < end)
 		if (!protobuf_next(&f, &at, end) ||

@@ -382,7 +382,7 @@ static void note_gap(const struct row *row, const struct row *last,
 int row_index_finish(struct row_index *r, struct row_index_summary *sum,
                      struct check_errors *f, struct err *e)
 {
-	struct row_index_summary got = { 0 };
+	struct row_index_summary got = {};
 	const struct row *last = NULL;
 
 	if (row_index_map(r, e) < 0)

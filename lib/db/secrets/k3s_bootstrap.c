@@ -139,7 +139,7 @@ int k3s_bootstrap_decrypt(const char *password, const void *value, size_t len,
 {
 	const char *colon = memchr(value, ':', len < SALT_MAX ? len : SALT_MAX);
 	AUTO(buf_close) struct buf sealed = BUF_INIT(BUF_MAX_RPC);
-	AUTO_KEY unsigned char key[AES_KEY] = { 0 };
+	AUTO_KEY unsigned char key[AES_KEY] = {};
 	size_t salt_len;
 
 	if (colon == NULL)

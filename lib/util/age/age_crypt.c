@@ -18,7 +18,7 @@ int age_crypt_derive(const void *key, size_t key_len, const void *salt,
                      unsigned char out[AGE_CRYPT_KEY], struct err *e)
 {
 	static const unsigned char zero_salt[AGE_CRYPT_KEY];
-	AUTO_KEY unsigned char prk[AGE_CRYPT_KEY] = { 0 };
+	AUTO_KEY unsigned char prk[AGE_CRYPT_KEY] = {};
 	unsigned char text[INFO_MAX + 1];
 	size_t n = strlen(info);
 
@@ -119,7 +119,7 @@ bool age_crypt_verify(const unsigned char signer[AGE_CRYPT_KEY],
                       const void *data, size_t len,
                       const unsigned char signature[AGE_CRYPT_SIGNATURE])
 {
-	static _Thread_local unsigned char valid[UCHAR_MAX + 1][DIGEST_LEN];
+	static thread_local unsigned char valid[UCHAR_MAX + 1][DIGEST_LEN];
 	AUTO(digest_clear) struct digest d = DIGEST_INIT;
 	struct err failure = ERR_INIT;  /* it only prevents the shortcut */
 	unsigned char hash[DIGEST_LEN];

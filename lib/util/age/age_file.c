@@ -27,7 +27,7 @@ static void nonce_of(const struct age_file *f, bool last,
 static int open_payload(struct age_file *f, const unsigned char salt[SALT],
                         bool seals, struct err *e)
 {
-	AUTO_KEY unsigned char own[AGE_CRYPT_KEY] = { 0 };
+	AUTO_KEY unsigned char own[AGE_CRYPT_KEY] = {};
 
 	if (age_crypt_derive(f->key, AGE_HEADER_KEY, salt, SALT, "payload", own,
 	                     e) < 0)

@@ -41,7 +41,7 @@ static int wrap_key(const unsigned char secret[AGE_CRYPT_KEY],
                     const unsigned char recipient[AGE_CRYPT_KEY],
                     unsigned char out[AGE_CRYPT_KEY], struct err *e)
 {
-	AUTO_KEY unsigned char common[AGE_CRYPT_KEY] = { 0 };
+	AUTO_KEY unsigned char common[AGE_CRYPT_KEY] = {};
 	unsigned char salt[2 * AGE_CRYPT_KEY];
 
 	(void)memcpy(salt, share, AGE_CRYPT_KEY);
@@ -64,8 +64,8 @@ static int write_stanza(const unsigned char recipient[AGE_CRYPT_KEY],
                         struct buf *out, struct err *e)
 {
 	static const unsigned char nonce[AGE_CRYPT_NONCE];
-	AUTO_KEY unsigned char secret[AGE_CRYPT_KEY] = { 0 };
-	AUTO_KEY unsigned char wrap[AGE_CRYPT_KEY] = { 0 };
+	AUTO_KEY unsigned char secret[AGE_CRYPT_KEY] = {};
+	AUTO_KEY unsigned char wrap[AGE_CRYPT_KEY] = {};
 	AUTO(age_crypt_close) struct age_crypt c = AGE_CRYPT_INIT;
 	unsigned char share[AGE_CRYPT_KEY], sealed[SEALED];
 
@@ -90,7 +90,7 @@ static int unwrap_stanza(const struct stanza *s, const unsigned char *own,
 {
 	static const unsigned char nonce[AGE_CRYPT_NONCE];
 	unsigned char share[AGE_CRYPT_KEY], recipient[AGE_CRYPT_KEY];
-	AUTO_KEY unsigned char wrap[AGE_CRYPT_KEY] = { 0 };
+	AUTO_KEY unsigned char wrap[AGE_CRYPT_KEY] = {};
 	AUTO(age_crypt_close) struct age_crypt c = AGE_CRYPT_INIT;
 	size_t n = 0;
 
@@ -135,7 +135,7 @@ static int compute_mac(const unsigned char key[AGE_HEADER_KEY],
                        const char *text, size_t len,
                        unsigned char out[AGE_CRYPT_KEY], struct err *e)
 {
-	AUTO_KEY unsigned char by[AGE_CRYPT_KEY] = { 0 };
+	AUTO_KEY unsigned char by[AGE_CRYPT_KEY] = {};
 
 	if (age_crypt_derive(key, AGE_HEADER_KEY, NULL, 0, "header", by, e) < 0)
 		return -1;

@@ -118,7 +118,7 @@ void age_key_format(const unsigned char key[AGE_CRYPT_KEY],
 int age_key_generate(struct buf *file, char recipient[AGE_KEY_TEXT],
                      struct err *e)
 {
-	AUTO_KEY unsigned char secret[AGE_CRYPT_KEY] = { 0 };
+	AUTO_KEY unsigned char secret[AGE_CRYPT_KEY] = {};
 	unsigned char public[AGE_CRYPT_KEY];
 	char text[AGE_KEY_TEXT], now[CLOCK_TEXT];
 
@@ -204,7 +204,7 @@ int age_key_add_all(struct age_keys *k, const char *list, struct err *e)
 static int parse_line(struct age_keys *k, const char *path, unsigned number,
                       const char *line, size_t len, struct err *e)
 {
-	AUTO_KEY unsigned char key[AGE_CRYPT_KEY] = { 0 };
+	AUTO_KEY unsigned char key[AGE_CRYPT_KEY] = {};
 
 	if (len == 0 || line[0] == '#')
 		return 0;

@@ -27,7 +27,7 @@ void age_signer_clear(struct age_signer *s);
 const char *age_signer_format(const unsigned char key[AGE_CRYPT_KEY],
                               char out[AGE_KEY_TEXT]);
 /* The same without a buffer; see shown.h. */
-#define SHOWN_SIGNER(key) age_signer_format(key, (char[AGE_KEY_TEXT]){ 0 })
+#define SHOWN_SIGNER(key) age_signer_format(key, (char[AGE_KEY_TEXT]){})
 /* Parse exactly `len` characters. */
 bool age_signer_scan(const char *text, size_t len,
                      unsigned char out[AGE_CRYPT_KEY]);

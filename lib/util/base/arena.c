@@ -6,12 +6,12 @@ enum { CHUNK = 16 << 10 };
 struct arena_chunk {
 	struct arena_chunk *next;
 	size_t used, size;
-	_Alignas(max_align_t) char bytes[];
+	alignas(max_align_t) char bytes[];
 };
 
 void *arena_alloc(struct arena *a, size_t len)
 {
-	const size_t align = _Alignof(max_align_t);
+	const size_t align = alignof(max_align_t);
 	struct arena_chunk *k = a->chunks;
 	void *p;
 

@@ -51,7 +51,7 @@ void clock_format_compact(int64_t wall_ns, char out[CLOCK_TEXT])
 static const char *format_local(time_t s, const char *fraction,
                                 char out[CLOCK_TEXT])
 {
-	struct tm tm = { 0 };
+	struct tm tm = {};
 	char date[24] = "", zone[8] = "Z";
 	unsigned minutes;
 
@@ -153,7 +153,7 @@ static bool in_range(const struct tm *tm)
 static bool read_time(const char *at, int64_t *out)
 {
 	bool compact = strlen(at) >= 9 && (at[8] == 'T' || at[8] == 't');
-	struct tm tm = { 0 };
+	struct tm tm = {};
 	int64_t ns, s, sum;
 	int minutes;
 
@@ -172,8 +172,7 @@ static bool read_time(const char *at, int64_t *out)
 	if (!in_range(&tm))
 		return false;
 	s = (int64_t)timegm(&tm) - minutes * INT64_C(60);
-	if (s < 0 || __builtin_mul_overflow(s, CLOCK_NS, &sum) ||
-	    __builtin_add_overflow(sum, ns, &sum))
+	if (s < 0 || ckd_mul(&sum, s, CLOCK_NS) || ckd_add(&sum, sum, ns))
 		return false;
 	*out = sum;
 	return true;

@@ -157,8 +157,8 @@ bool err_has_hint(const struct err *e);
 
 /* The message and a "hint: " line for each hint, or just the message's first
  * line.  Both are valid until the end of the enclosing block. */
-#define ERR_TEXT(e) err_format(e, (char[ERR_TEXT_MAX]){ 0 }, ERR_TEXT_MAX)
-#define ERR_BRIEF(e) err_brief(e, (char[ERR_MESSAGE_MAX]){ 0 }, ERR_MESSAGE_MAX)
+#define ERR_TEXT(e) err_format(e, (char[ERR_TEXT_MAX]){}, ERR_TEXT_MAX)
+#define ERR_BRIEF(e) err_brief(e, (char[ERR_MESSAGE_MAX]){}, ERR_MESSAGE_MAX)
 /* Write the same texts to `out`, and return it.  If space is short, a long
  * message is shortened before the hints are.  `size` must be at least 64. */
 const char *err_format(const struct err *e, char *out, size_t size);

@@ -75,7 +75,7 @@ int executable_find_for(const char *architecture, char out[PATH_MAX],
                         struct err *e)
 {
 	bool arm64 = strcmp(architecture, "arm64") == 0;
-	Elf64_Ehdr header = { 0 };
+	Elf64_Ehdr header = {};
 	struct stat st;
 	char name[80];
 	int fd, rc = 0;

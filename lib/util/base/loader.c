@@ -56,13 +56,12 @@ struct listing {
 	struct strvec *paths;
 };
 
-static int add_library(struct dl_phdr_info *info, size_t size, void *arg)
+static int add_library(struct dl_phdr_info *info, size_t, void *arg)
 {
 	const struct listing *l = arg;
 	const char *path = info->dlpi_name, *slash = strrchr(path, '/');
 	char dir[PATH_MAX];
 
-	(void)size;
 	if (slash == NULL || strvec_has(l->paths, path))
 		return 0;
 	str_copy_upto(dir, sizeof(dir), path, (size_t)(slash - path));

@@ -207,7 +207,7 @@ void progress_add(struct progress *p, uint64_t bytes)
 	uint64_t sum;
 
 	(void)pthread_mutex_lock(&lock);
-	if (__builtin_add_overflow(p->done_bytes, bytes, &sum))
+	if (ckd_add(&sum, p->done_bytes, bytes))
 		sum = UINT64_MAX;
 	advance(p, sum);
 	(void)pthread_mutex_unlock(&lock);

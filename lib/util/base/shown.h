@@ -8,9 +8,9 @@
 #include "util/base/escape.h"
 #include "util/base/units.h"
 
-#define SHOWN_NAME(text) escape_name(text, (char[ESCAPE_MAX]){ 0 })
-#define SHOWN_LINES(text) escape_lines(text, (char[ESCAPE_LINES_MAX]){ 0 })
-#define SHOWN_BYTES(bytes) units_format_bytes(bytes, (char[UNITS_TEXT]){ 0 })
-#define SHOWN_SPAN(ms) units_format_ms(ms, (char[UNITS_TEXT]){ 0 })
-#define SHOWN_TIME(ns) clock_format_local(ns, (char[CLOCK_TEXT]){ 0 })
-#define SHOWN_TIME_MS(ms) clock_format_ms(ms, (char[CLOCK_TEXT]){ 0 })
+#define SHOWN_NAME(text) escape_name(text, (char[ESCAPE_MAX]){})
+#define SHOWN_LINES(text) escape_lines(text, (char[ESCAPE_LINES_MAX]){})
+#define SHOWN_BYTES(bytes) units_format_bytes(bytes, (char[UNITS_TEXT]){})
+#define SHOWN_SPAN(ms) units_format_ms(ms, (char[UNITS_TEXT]){})
+#define SHOWN_TIME(ns) clock_format_local(ns, (char[CLOCK_TEXT]){})
+#define SHOWN_TIME_MS(ms) clock_format_ms(ms, (char[CLOCK_TEXT]){})

@@ -39,8 +39,8 @@ static enum outcome read_number(const char **at, struct number *n)
 		return INVALID;
 	for (; isdigit((unsigned char)**at); (*at)++) {
 		digit = (uint64_t)(**at - '0');
-		if (__builtin_mul_overflow(n->whole, 10, &n->whole) ||
-		    __builtin_add_overflow(n->whole, digit, &n->whole))
+		if (ckd_mul(&n->whole, n->whole, 10) ||
+		    ckd_add(&n->whole, n->whole, digit))
 			return TOO_LARGE;
 	}
 	if (**at != '.')
@@ -61,9 +61,8 @@ static enum outcome add(uint64_t *sum, const struct number *n, uint64_t factor)
 	uint64_t part = (n->millionths * factor + FRACTION - 1) / FRACTION;
 	uint64_t whole;
 
-	if (__builtin_mul_overflow(n->whole, factor, &whole) ||
-	    __builtin_add_overflow(*sum, whole, sum) ||
-	    __builtin_add_overflow(*sum, part, sum))
+	if (ckd_mul(&whole, n->whole, factor) || ckd_add(sum, *sum, whole) ||
+	    ckd_add(sum, *sum, part))
 		return TOO_LARGE;
 	return VALID;
 }

@@ -530,13 +530,12 @@ static int print_output(const struct cli *cli, const void *config)
 /* ---- main ---- */
 
 /* Databases are memory-mapped, so a read error arrives as SIGBUS. */
-static void on_bus_error(int number)
+static void on_bus_error(int)
 {
 	static const char text[] =
 		"a file was truncated while it was being read, or its disk is "
 		"failing\nhint: " ERR_READ_HINT "\n";
 
-	(void)number;
 	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
 	_exit(1);
 }

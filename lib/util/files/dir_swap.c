@@ -181,9 +181,8 @@ static int find_other(struct dir_swap *other, void *arg, struct err *e)
 	               "directory", other->id);
 }
 
-static int finish_aside(struct dir_swap *s, void *arg, struct err *e)
+static int finish_aside(struct dir_swap *s, void *, struct err *e)
 {
-	(void)arg;
 	if (s->phase != DIR_SWAP_ASIDE)
 		return 0;
 	return move_all(s->directory, "", s->own, "old", e) < 0 ? -1

@@ -471,7 +471,7 @@ int yaml_build(struct yaml *c, const char *text, size_t len,
 		return -1;
 	if (b.root == NULL || yaml_is_null(b.root)) {
 		b.nodes = 0;
-		if (add(&b, YAML_MAP, (yaml_mark_t){ 0 }, e) == NULL)
+		if (add(&b, YAML_MAP, (yaml_mark_t){}, e) == NULL)
 			return -1;
 	}
 	c->root = b.root;

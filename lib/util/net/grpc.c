@@ -39,9 +39,8 @@ static int whole_bytes(void *arg, const void *data, size_t len, struct err *e)
 	return buf_collect(x->call->reply, data, len, e);
 }
 
-static int whole_end(void *arg, struct err *e)
+static int whole_end(void *, struct err *)
 {
-	(void)arg, (void)e;
 	return 0;
 }
 

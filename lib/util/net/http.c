@@ -320,23 +320,21 @@ static int explain(struct transfer *t, CURLcode code, struct err *e)
 
 /* Open the socket ourselves, because libcurl does not report why that
  * failed. */
-static curl_socket_t open_socket(void *arg, curlsocktype purpose,
+static curl_socket_t open_socket(void *arg, curlsocktype,
                                  struct curl_sockaddr *a)
 {
 	struct transfer *t = arg;
 	int fd = socket(a->family, a->socktype | SOCK_CLOEXEC, a->protocol);
 
-	(void)purpose;
 	t->socket_errno = fd < 0 ? errno : 0;
 	return fd < 0 ? CURL_SOCKET_BAD : fd;
 }
 
-static size_t on_curl_data(char *data, size_t one, size_t len, void *arg)
+static size_t on_curl_data(char *data, size_t, size_t len, void *arg)
 {
 	struct transfer *t = arg;
 	struct http_call *c = t->call;
 
-	(void)one;
 	if (stopped(t->stop)) {
 		c->rc = err_set(&c->err, ERR_STOPPED, "stopped");
 		return CURL_WRITEFUNC_ERROR;
@@ -350,13 +348,12 @@ static size_t on_curl_data(char *data, size_t one, size_t len, void *arg)
 	return len;
 }
 
-static size_t read_body(char *to, size_t one, size_t size, void *arg)
+static size_t read_body(char *to, size_t, size_t size, void *arg)
 {
 	struct transfer *t = arg;
 	struct http_call *c = t->call;
 	size_t len = 0;
 
-	(void)one;
 	if (c->on_body(c->arg, to, size, &len, &c->err) < 0) {
 		c->rc = -1;
 		return CURL_READFUNC_ABORT;
@@ -365,13 +362,12 @@ static size_t read_body(char *to, size_t one, size_t size, void *arg)
 	return len;
 }
 
-static size_t on_curl_header(char *data, size_t one, size_t len, void *arg)
+static size_t on_curl_header(char *data, size_t, size_t len, void *arg)
 {
 	struct transfer *t = arg;
 	struct http_call *c = t->call;
 	struct http_header h;
 
-	(void)one;
 	t->active_ms = clock_monotonic_ms();
 	http_header_parse(&h, data, len);
 	if (h.status != 0)

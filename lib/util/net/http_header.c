@@ -29,7 +29,7 @@ void http_header_parse(struct http_header *h, const char *data, size_t len)
 
 int64_t http_header_time(const char *value)
 {
-	struct tm tm = { 0 };
+	struct tm tm = {};
 
 	return strptime(value, "%a, %d %b %Y %H:%M:%S GMT", &tm) == NULL ? 0
 	       : (int64_t)timegm(&tm);

@@ -161,8 +161,8 @@ static void route(const struct httpd *h, const char *path,
 
 static enum MHD_Result on_request(void *cls, struct MHD_Connection *c,
                                   const char *path, const char *method,
-                                  const char *version, const char *data,
-                                  size_t *size, void **state)
+                                  const char *, const char *,
+                                  size_t *, void **)
 {
 	struct httpd_response a = { .body = BUF_INIT(BUF_MAX_TEXT) };
 	const char *allow = NULL;
@@ -170,7 +170,6 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *c,
 
 	/* Respond after the headers. A request body is never read; the
 	 * connection is closed instead. */
-	(void)version, (void)data, (void)size, (void)state;
 	set_text(&a, 200, "");
 	if (strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0) {
 		route(cls, path, &a);
@@ -185,9 +184,8 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *c,
 
 /* Discard libmicrohttpd's log messages, because lib/ never prints. */
 __attribute__((format(printf, 2, 0)))
-static void on_log(void *cls, const char *fmt, va_list ap)
+static void on_log(void *, const char *, va_list)
 {
-	(void)cls, (void)fmt, (void)ap;
 }
 
 /* ---- the server ---- */

@@ -240,9 +240,8 @@ int pem_read_certs(const char *file, const char *what, struct buf *out,
 /* ---- keys ---- */
 
 /* Keep OpenSSL from prompting for a passphrase: a daemon has no terminal. */
-static int on_password(char *to, int size, int writing, void *asked)
+static int on_password(char *, int, int, void *asked)
 {
-	(void)to, (void)size, (void)writing;
 	*(bool *)asked = true;
 	return -1;
 }

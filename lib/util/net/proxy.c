@@ -48,7 +48,7 @@ int proxy_check(const struct proxy *p, struct err *e)
 static bool is_in_range(const char *host, char *range)
 {
 	const int family = strchr(host, ':') != NULL ? AF_INET6 : AF_INET;
-	unsigned char a[16] = { 0 }, b[16] = { 0 };
+	unsigned char a[16] = {}, b[16] = {};
 	const char *address = strsep(&range, "/");
 	const size_t bits = range != NULL ? strtoul(range, NULL, 10) : 128;
 

@@ -25,12 +25,11 @@ static void stop(struct reader *r)
 	(void)XML_StopParser(r->parser, XML_FALSE);
 }
 
-static void begin(void *arg, const char *name, const char **attributes)
+static void begin(void *arg, const char *name, const char **)
 {
 	struct reader *r = arg;
 	size_t n = strlen(name);
 
-	(void)attributes;
 	buf_clear(&r->text);
 	if (r->depth++ == 0)
 		return;

@@ -31,24 +31,21 @@ void memtar_clear(struct memtar *p)
 	file_wipe(&p->tar);
 }
 
-int memtar_read(void *arg, void *to, size_t cap, size_t *out_len, struct err *e)
+int memtar_read(void *arg, void *to, size_t cap, size_t *out_len, struct err *)
 {
 	struct memtar_reader *r = arg;
 	size_t left = r->p->tar.len - r->at;
 
-	(void)e;
 	*out_len = left < cap ? left : cap;
 	(void)memcpy(to, r->p->tar.data + r->at, *out_len);
 	r->at += *out_len;
 	return 0;
 }
 
-int memtar_pull(void *arg, const void **out_data, size_t *out_len,
-                struct err *e)
+int memtar_pull(void *arg, const void **out_data, size_t *out_len, struct err *)
 {
 	struct memtar_block *rest = arg;
 
-	(void)e;
 	*out_data = rest->data;
 	*out_len = rest->len;
 	rest->len = 0;

@@ -241,12 +241,11 @@ static la_ssize_t from_fd(struct archive *a, void *arg, const void **data)
 	return n;
 }
 
-static la_int64_t skip_fd(struct archive *a, void *arg, la_int64_t n)
+static la_int64_t skip_fd(struct archive *, void *arg, la_int64_t n)
 {
 	struct tarball_in *t = arg;
 	uint64_t left = t->at < t->size ? t->size - t->at : 0;
 
-	(void)a;
 	if (n < 0)
 		return 0;
 	if ((uint64_t)n > left)
@@ -264,7 +263,7 @@ static la_int64_t seek_fd(struct archive *a, void *arg, la_int64_t n,
 
 	if (whence != SEEK_SET)
 		base = (la_int64_t)(whence == SEEK_CUR ? t->at : t->size);
-	if (__builtin_add_overflow(base, n, &n) || n < 0) {
+	if (ckd_add(&n, base, n) || n < 0) {
 		archive_set_error(a, EINVAL, "seek outside the file");
 		return ARCHIVE_FATAL;
 	}

@@ -25,7 +25,7 @@ static void receive_signals(pid_t parent)
 
 static void run_child(const struct child_work *w, int pipe)
 {
-	_Alignas(max_align_t) char result[CHILD_RESULT_MAX] = { 0 };
+	alignas(max_align_t) char result[CHILD_RESULT_MAX] = {};
 
 	if (w->low_priority)
 		priority_lowest();

@@ -4,22 +4,19 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static void end(int signal)
+static void end(int)
 {
-	(void)signal;
 	_exit(0);
 }
 
-static void reap(int signal)
+static void reap(int)
 {
-	(void)signal;
 	while (waitpid(-1, NULL, WNOHANG) > 0)
 		;
 }
 
-int main(int argc, char **argv)
+int main(int argc, char **)
 {
-	(void)argv;
 	if (argc > 1)
 		return puts("pause") < 0;
 	(void)signal(SIGINT, end);

@@ -34,11 +34,10 @@ static bool is_compatible(const struct cli_opt *a, const struct cli_opt *b)
 	return a->type == b->type;
 }
 
-static void names_and_letters_have_one_meaning(void **state)
+static void names_and_letters_have_one_meaning(void **)
 {
 	struct cli_opt all[CLI_OPTIONS_MAX];
 
-	(void)state;
 	cli_help_options(&commands_program, NULL, all);
 	for (const struct cli_opt *a = all; a->name != NULL; a++) {
 		for (const struct cli_opt *b = all; b < a; b++) {
@@ -96,9 +95,8 @@ static void assert_names(const struct cli_program *p, const struct cli_cmd *c)
 	}
 }
 
-static void every_name_in_a_command_is_an_option(void **state)
+static void every_name_in_a_command_is_an_option(void **)
 {
-	(void)state;
 	for (size_t i = 0; programs[i] != NULL; i++)
 		CLI_EACH_COMMAND(c, programs[i])
 			assert_names(programs[i], c);
@@ -138,11 +136,10 @@ static size_t count_exclusions(const struct cli_cmd *c)
 	return count;
 }
 
-static void every_excluded_name_is_an_option(void **state)
+static void every_excluded_name_is_an_option(void **)
 {
 	size_t count = 0;
 
-	(void)state;
 	CLI_EACH_COMMAND(c, &commands_program)
 		count += count_exclusions(c);
 	for (const struct cli_variant *v = commands_program.variants;
@@ -165,9 +162,8 @@ static void assert_layout(const struct cli_cmd *c)
 	}
 }
 
-static void options_fit_their_struct(void **state)
+static void options_fit_their_struct(void **)
 {
-	(void)state;
 	CLI_EACH_COMMAND(c, &commands_program)
 		assert_layout(c);
 	for (const struct cli_variant *v = commands_program.variants;
@@ -175,9 +171,8 @@ static void options_fit_their_struct(void **state)
 		assert_layout(v->on_cluster);
 }
 
-static void commands_replace_and_omit_shared_options(void **state)
+static void commands_replace_and_omit_shared_options(void **)
 {
-	(void)state;
 	assert_int_equal(option("ls", "ssh")->topic, CLI_SOURCE);
 	assert_int_equal(option("restore cluster", "ssh")->topic, CLI_OWN);
 	assert_ptr_equal(option("log", "timeline"), option("ls", "timeline"));
@@ -187,7 +182,7 @@ static void commands_replace_and_omit_shared_options(void **state)
 	assert_null(option("daemon run", "ping-url"));
 }
 
-static void hints_repeat_only_the_requested_options(void **state)
+static void hints_repeat_only_the_requested_options(void **)
 {
 	char line[] = "lifeboat,restore,cluster,-d,a b,--secret-key=s,--s3,"
 	              "--abort,--json=false,-i,k1,-i,k2,--at,10m";
@@ -197,7 +192,6 @@ static void hints_repeat_only_the_requested_options(void **state)
 	struct cli cli;
 	int argc = 0;
 
-	(void)state;
 	while (rest != NULL)
 		argv[argc++] = strsep(&rest, ",");
 	assert_int_equal(cli_parse(&cli, &commands_program, argc, argv, &e), 0);
@@ -207,7 +201,7 @@ static void hints_repeat_only_the_requested_options(void **state)
 	cli_clear(&cli);
 }
 
-static void snapshots_are_located_by_the_same_options(void **state)
+static void snapshots_are_located_by_the_same_options(void **)
 {
 	static const char *const commands[] = {
 		"ls", "get", "diff", "log", "undelete", "restore data-dir",
@@ -217,7 +211,6 @@ static void snapshots_are_located_by_the_same_options(void **state)
 		"snapshot export", "snapshot drill", "rescue",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(commands); i++) {
 		assert_non_null(option(commands[i], "dir"));
 		assert_non_null(option(commands[i], "config"));
@@ -254,9 +247,8 @@ static void assert_pages(const struct cli_program *p)
 	buf_close(&page);
 }
 
-static void help_pages_start_with_an_example(void **state)
+static void help_pages_start_with_an_example(void **)
 {
-	(void)state;
 	for (size_t i = 0; programs[i] != NULL; i++)
 		assert_pages(programs[i]);
 }

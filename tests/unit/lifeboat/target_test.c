@@ -74,9 +74,8 @@ static void expect(const char *line, const char *options)
 		fail_msg("%s: '%s' instead of '%s'", line, got.data, options);
 }
 
-static void the_default_applies_if_nothing_names_a_target(void **state)
+static void the_default_applies_if_nothing_names_a_target(void **)
 {
-	(void)state;
 	expect("status", PROD HOSTS);
 	expect("snapshot list", PROD HOSTS);
 	expect("undelete -n shop --apply", PROD HOSTS);
@@ -93,9 +92,8 @@ static void the_default_applies_if_nothing_names_a_target(void **state)
 	expect("get secrets/db", PROD HOSTS);
 }
 
-static void some_commands_read_only_the_destination(void **state)
+static void some_commands_read_only_the_destination(void **)
 {
-	(void)state;
 	expect("restore rebuild --ssh n1", " ssh=n1 profile=prod "
 	       "destination=s3://b/p identity=/prod.key");
 	expect("snapshot drill", " profile=prod destination=s3://b/p "
@@ -107,9 +105,8 @@ static void some_commands_read_only_the_destination(void **state)
 	       "identity=/prod.key" HOSTS);
 }
 
-static void other_targets_outrank_the_default(void **state)
+static void other_targets_outrank_the_default(void **)
 {
-	(void)state;
 	write_file("file.db", "");
 	expect("ls file.db", "");
 	expect("ls ./missing", "");
@@ -132,12 +129,11 @@ static void other_targets_outrank_the_default(void **state)
 	expect("status", PROD HOSTS);
 }
 
-static void a_named_profile_completes_the_options(void **state)
+static void a_named_profile_completes_the_options(void **)
 {
 	AUTO(cli_clear) struct cli cli = { .n_words = 0 };
 	struct err e = ERR_INIT;
 
-	(void)state;
 	write_file("cluster.yml", "nodes: []\n");
 	assert_int_equal(setenv(PROFILE_ENV, "prod", 1), 0);
 	expect("status", PROD HOSTS);
@@ -153,13 +149,12 @@ static void a_named_profile_completes_the_options(void **state)
 	assert_int_equal(e.kind, ERR_USAGE);
 }
 
-static void hints_name_the_profile_in_place_of_its_options(void **state)
+static void hints_name_the_profile_in_place_of_its_options(void **)
 {
 	AUTO(buf_close) struct buf out = BUF_INIT(BUF_MAX_LINE);
 	AUTO(cli_clear) struct cli cli = { .n_words = 0 };
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(parse(&cli, "ls --region r", &e), 0);
 	cli_hint_repeat(&cli, CLI_SOURCE | CLI_KEYS, NULL, &out);
 	assert_string_equal(out.data, " --region r --profile prod");

@@ -43,16 +43,14 @@ static unsigned count_with_old_data(void)
 
 /* ---- the lock and ownership ---- */
 
-static void the_lock_needs_a_majority_of_the_etcd_hosts(void **state)
+static void the_lock_needs_a_majority_of_the_etcd_hosts(void **)
 {
-	(void)state;
 	world.hosts[ETCD2].troubles = world.hosts[ETCD3].troubles = UNREACHABLE;
 	scenario_expect_no_change(UP, 1, "1 of 3 etcd hosts");
 }
 
-static void refuses_a_host_of_another_cluster_in_any_role(void **state)
+static void refuses_a_host_of_another_cluster_in_any_role(void **)
 {
-	(void)state;
 	for (int i = CONTROL1; i <= ETCD1; i++) {
 		struct host *h = &world.hosts[i];
 
@@ -65,9 +63,8 @@ static void refuses_a_host_of_another_cluster_in_any_role(void **state)
 	}
 }
 
-static void refuses_a_host_that_kubeadm_manages(void **state)
+static void refuses_a_host_that_kubeadm_manages(void **)
 {
-	(void)state;
 	(void)world_write_file(&world.hosts[CONTROL2], (struct file){
 		.path = "/etc/kubernetes/manifests/kube-apiserver.yaml",
 		.data = world_text("{}"),
@@ -95,9 +92,8 @@ static const char *stops_the_old_cluster_first(void)
 	return NULL;
 }
 
-static void restores_every_member_and_restarts_every_node(void **state)
+static void restores_every_member_and_restarts_every_node(void **)
 {
-	(void)state;
 	scenario_options.invariant = stops_the_old_cluster_first;
 	scenario_expect(RESTORE, 0, "the cluster is restored");
 	scenario_assert(checks_cluster_runs);
@@ -111,9 +107,8 @@ static void restores_every_member_and_restarts_every_node(void **state)
 		assert_false(checks_is_untouched(&before, i, "kube-proxy"));
 }
 
-static void a_restore_checks_every_member_first(void **state)
+static void a_restore_checks_every_member_first(void **)
 {
-	(void)state;
 	world.hosts[ETCD3].troubles = UNREACHABLE;
 	scenario_expect_no_change(RESTORE, 1, "192.0.2.4: no route to host");
 	assert_non_null(checks_output_has("will not be restarted"));
@@ -124,20 +119,18 @@ static void a_restore_checks_every_member_first(void **state)
 	scenario_expect_no_change("restore cluster latest", 1, "192.0.2.2");
 }
 
-static void rolls_back_if_a_member_has_other_data(void **state)
+static void rolls_back_if_a_member_has_other_data(void **)
 {
-	(void)state;
 	world.hosts[ETCD3].troubles = CORRUPTS_STAGED_DATA;
 	scenario_expect(RESTORE, EXIT_DAMAGED, "rolled back to its old data");
 	assert_int_equal(count_with_old_data(), 3);
 	scenario_assert(checks_cluster_runs);
 }
 
-static void aborts_or_resumes_a_killed_restore(void **state)
+static void aborts_or_resumes_a_killed_restore(void **)
 {
 	static struct world killed;
 
-	(void)state;
 	scenario_options.kill_after = "\"forth\"";
 	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
 	killed = world;
@@ -150,9 +143,8 @@ static void aborts_or_resumes_a_killed_restore(void **state)
 	scenario_assert(checks_cluster_runs);
 }
 
-static void a_restore_reports_a_failure_in_either_role(void **state)
+static void a_restore_reports_a_failure_in_either_role(void **)
 {
-	(void)state;
 	world.hosts[ETCD2].troubles = SNAPSHOT_FAILS;
 	scenario_expect(RESTORE, 1, "taking a new snapshot failed");
 	world = before;
@@ -166,18 +158,16 @@ static void fail_on_the_worker(struct host *h, const char *what)
 		scenario_options.fail_at = "/kube-proxy/start";
 }
 
-static void a_restore_reports_a_worker_that_fails(void **state)
+static void a_restore_reports_a_worker_that_fails(void **)
 {
-	(void)state;
 	scenario_options.before_call = fail_on_the_worker;
 	scenario_expect(RESTORE, 1, "192.0.2.6");
 	assert_int_equal(count_with_old_data(), 0);
 }
 
 /* Unlisted nodes are removed only if all hosts are new. */
-static void a_restore_onto_one_new_host_keeps_other_nodes(void **state)
+static void a_restore_onto_one_new_host_keeps_other_nodes(void **)
 {
-	(void)state;
 	scenario_configure("c e e e c", "");
 	world.hosts[ETCD3] = (struct host){ .roles = world.hosts[ETCD3].roles };
 	scenario_expect(RESTORE, 0, "restored data but not in cluster.yml");
@@ -185,9 +175,8 @@ static void a_restore_onto_one_new_host_keeps_other_nodes(void **state)
 	assert_non_null(world_object("/api/v1/nodes/node6"));
 }
 
-static void latest_is_the_newest_survivor(void **state)
+static void latest_is_the_newest_survivor(void **)
 {
-	(void)state;
 	/* Three of six members are no quorum. */
 	world_live_etcd()->members[CONTROL1].id = 7;
 	world_etcd_of(&world.hosts[ETCD1])->members[CONTROL2].id = 8;
@@ -199,9 +188,8 @@ static void latest_is_the_newest_survivor(void **state)
 
 /* ---- updating ---- */
 
-static void updates_one_instance_at_a_time(void **state)
+static void updates_one_instance_at_a_time(void **)
 {
-	(void)state;
 	scenario_options.invariant = checks_cluster_serves;
 	scenario_configure(ROLES, "services:\n" CHANGE("etcd")
 	                   CHANGE("kube-api") CHANGE("scheduler")
@@ -216,9 +204,8 @@ static void updates_one_instance_at_a_time(void **state)
 	            strstr(scenario_output(), "192.0.2.2        etcd repl"));
 }
 
-static void keeps_a_member_that_the_quorum_needs(void **state)
+static void keeps_a_member_that_the_quorum_needs(void **)
 {
-	(void)state;
 	checks_power_off(&world.hosts[ETCD3]);
 	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "quorum loss");
 	scenario_configure(ROLES, "services:\n" CHANGE("etcd"));
@@ -231,9 +218,8 @@ static void keeps_a_member_that_the_quorum_needs(void **state)
 
 /* ---- members ---- */
 
-static void finds_a_split_brain(void **state)
+static void finds_a_split_brain(void **)
 {
-	(void)state;
 	world.etcds[1].id = 77;
 	world.etcds[1].members[ETCD3].id = 78;
 	world.hosts[ETCD3].data = (struct etcd_data){
@@ -243,9 +229,8 @@ static void finds_a_split_brain(void **state)
 	scenario_expect(UP, EXIT_REFUSED, "belong to different clusters");
 }
 
-static void moves_a_member_to_a_former_worker(void **state)
+static void moves_a_member_to_a_former_worker(void **)
 {
-	(void)state;
 	scenario_options.invariant = checks_cluster_serves;
 	scenario_configure("c w e e c e", "");
 	scenario_expect(UP, 0, "removing the member");
@@ -255,25 +240,22 @@ static void moves_a_member_to_a_former_worker(void **state)
 	assert_null(checks_output_has("transferring leadership"));
 }
 
-static void never_starts_an_empty_etcd(void **state)
+static void never_starts_an_empty_etcd(void **)
 {
-	(void)state;
 	scenario_configure("c - - - c e", "");
 	scenario_expect(UP, EXIT_REFUSED, "continuing would lose all of it");
 	assert_null(world_running(&world.hosts[WORKER], "etcd"));
 }
 
-static void remove_deletes_the_data(void **state)
+static void remove_deletes_the_data(void **)
 {
-	(void)state;
 	world.lock_quorum = 0;          /* it releases the lock host by host */
 	scenario_expect("cluster remove --force", 0, "removing");
 	assert_int_equal(count_with_old_data(), 0);
 }
 
-static void remove_keeps_the_data_without_a_last_snapshot(void **state)
+static void remove_keeps_the_data_without_a_last_snapshot(void **)
 {
-	(void)state;
 	world.lock_quorum = 0;
 	for (int i = ETCD1; i <= ETCD3; i++)
 		world.hosts[i].troubles = SNAPSHOT_FAILS;
@@ -281,9 +263,8 @@ static void remove_keeps_the_data_without_a_last_snapshot(void **state)
 	assert_int_equal(count_with_old_data(), 3);
 }
 
-static void remove_keeps_the_data_if_one_snapshot_fails(void **state)
+static void remove_keeps_the_data_if_one_snapshot_fails(void **)
 {
-	(void)state;
 	world.lock_quorum = 0;
 	world.hosts[ETCD2].troubles = SNAPSHOT_FAILS;
 	scenario_expect("cluster remove --force", 0, "the etcd data is kept");
@@ -292,18 +273,16 @@ static void remove_keeps_the_data_if_one_snapshot_fails(void **state)
 
 /* ---- migrating ---- */
 
-static void a_migration_needs_a_snapshot_of_each_member(void **state)
+static void a_migration_needs_a_snapshot_of_each_member(void **)
 {
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	world.hosts[ETCD2].troubles = SNAPSHOT_FAILS;
 	scenario_expect(UP, 1, "cannot take a snapshot before");
 	assert_true(checks_is_untouched(&before, CONTROL1, "kubelet"));
 }
 
-static void a_migration_checks_each_role(void **state)
+static void a_migration_checks_each_role(void **)
 {
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	checks_edit(&world_running(&world.hosts[ETCD1], "etcd")->host_config,
 	            "\"/var/lib/etcd:", "\"/mnt/etcd:");
@@ -327,9 +306,8 @@ static void fail_elsewhere(struct host *h, const char *what)
 		world_crash(other, failing);
 }
 
-static void a_migration_stops_if_another_member_fails(void **state)
+static void a_migration_stops_if_another_member_fails(void **)
 {
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	scenario_options.before_call = fail_elsewhere;
 	failing = "etcd";
@@ -338,9 +316,8 @@ static void a_migration_stops_if_another_member_fails(void **state)
 		assert_false(world_by_kubeadm(&world.hosts[i], "etcd"));
 }
 
-static void a_migration_stops_if_another_api_server_fails(void **state)
+static void a_migration_stops_if_another_api_server_fails(void **)
 {
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	scenario_options.before_call = fail_elsewhere;
 	failing = "kube-apiserver";
@@ -359,11 +336,10 @@ static const char *restarts_one_member_at_a_time(void)
 }
 
 /* A new runtime restarts the static pods, including etcd. */
-static void migrates_and_then_changes_the_runtime(void **state)
+static void migrates_and_then_changes_the_runtime(void **)
 {
 	static struct world migrated;
 
-	(void)state;
 	scenario_options.invariant = restarts_one_member_at_a_time;
 	scenario_configure(ROLES, KUBEADM);
 	scenario_expect(UP, 0, "the cluster is up");

@@ -31,9 +31,8 @@ static const char *accepts_writes(void)
 	return world_live_etcd()->no_space ? "the alarm remains" : NULL;
 }
 
-static void defrag_survives_every_fault(void **state)
+static void defrag_survives_every_fault(void **)
 {
-	(void)state;
 	fill();
 	for (int i = 0; i < 3; i++)
 		world.hosts[i].snapshots_taken = 0;
@@ -44,9 +43,8 @@ static void defrag_survives_every_fault(void **state)
 	});
 }
 
-static void a_dry_run_changes_nothing(void **state)
+static void a_dry_run_changes_nothing(void **)
 {
-	(void)state;
 	fill();
 	scenario_expect_no_change("defrag --dry-run", 0, "would be disarmed");
 	assert_true(world_live_etcd()->no_space);
@@ -54,18 +52,16 @@ static void a_dry_run_changes_nothing(void **state)
 	assert_int_equal(world.hosts[1].db_size, ETCD_QUOTA);
 }
 
-static void refuses_while_a_member_is_down(void **state)
+static void refuses_while_a_member_is_down(void **)
 {
-	(void)state;
 	fill();
 	world_crash(&world.hosts[2], "etcd");
 	scenario_expect("defrag", EXIT_REFUSED, "must be healthy");
 	assert_false(world_live_etcd()->compacted);
 }
 
-static void refuses_while_a_disk_is_full(void **state)
+static void refuses_while_a_disk_is_full(void **)
 {
-	(void)state;
 	fill();
 	world.hosts[2].troubles |= DISK_FULL;
 	scenario_expect("defrag --skip-snapshot", EXIT_REFUSED,
@@ -75,18 +71,15 @@ static void refuses_while_a_disk_is_full(void **state)
 	scenario_expect("defrag", 0, "etcd is defragmented");
 }
 
-static void crash_after_defragmenting(struct host *h, const char *what)
+static void crash_after_defragmenting(struct host *, const char *)
 {
-	(void)h;
-	(void)what;
 	if (world.hosts[1].db_size < ETCD_QUOTA &&
 	    world_is_healthy(&world.hosts[1], "etcd"))
 		world_crash(&world.hosts[1], "etcd");
 }
 
-static void stops_if_a_member_does_not_recover(void **state)
+static void stops_if_a_member_does_not_recover(void **)
 {
-	(void)state;
 	fill();
 	scenario_options.before_call = crash_after_defragmenting;
 	scenario_expect("defrag", 1, "not healthy after defragmenting");
@@ -94,17 +87,15 @@ static void stops_if_a_member_does_not_recover(void **state)
 	assert_int_equal(world.hosts[2].db_size, ETCD_QUOTA);
 }
 
-static void repeats_a_failed_compaction(void **state)
+static void repeats_a_failed_compaction(void **)
 {
-	(void)state;
 	fill();
 	scenario_options.fail_at = "compact";
 	scenario_expect("defrag", 0, "etcd is defragmented");
 }
 
-static void needs_one_snapshot(void **state)
+static void needs_one_snapshot(void **)
 {
-	(void)state;
 	fill();
 	for (int i = 0; i < 3; i++)
 		world.hosts[i].troubles |= SNAPSHOT_FAILS;
@@ -115,9 +106,8 @@ static void needs_one_snapshot(void **state)
 	scenario_expect("defrag", 0, "etcd is defragmented");
 }
 
-static void up_names_the_alarm_after_raising_the_quota(void **state)
+static void up_names_the_alarm_after_raising_the_quota(void **)
 {
-	(void)state;
 	fill();
 	scenario_configure("ce ce ce w", "services: {etcd: {extra_args: "
 	                   "{quota-backend-bytes: 8000000000}}}");
@@ -127,9 +117,8 @@ static void up_names_the_alarm_after_raising_the_quota(void **state)
 	scenario_expect(UP, 0, "the cluster is up");
 }
 
-static void status_warns_before_the_quota(void **state)
+static void status_warns_before_the_quota(void **)
 {
-	(void)state;
 	world.hosts[1].db_size = ETCD_QUOTA / 10 * 9;
 	scenario_expect("status", 1, "192.0.2.2: etcd is nearly full: ");
 }

@@ -28,9 +28,8 @@ static void add_flag(int host, const char *component, const char *flag)
 	            "],\"binds\"", world_text(",\"%s\"],\"binds\"", flag));
 }
 
-static void a_flag_that_was_added_by_hand_is_drift(void **state)
+static void a_flag_that_was_added_by_hand_is_drift(void **)
 {
-	(void)state;
 	add_flag(1, "etcd", "--snapshot-count=10000");
 	scenario_expect_no_change(UP, 0, "nothing was changed");
 	add_flag(1, "etcd", "--max-txn-ops=200");
@@ -41,11 +40,10 @@ static void a_flag_that_was_added_by_hand_is_drift(void **state)
 	assert_int_equal(checks_count_with("etcd", "max-txn-ops"), 0);
 }
 
-static void other_commands_keep_flags_that_were_added_by_hand(void **state)
+static void other_commands_keep_flags_that_were_added_by_hand(void **)
 {
 	static const char api[] = "kube-apiserver";
 
-	(void)state;
 	add_flag(1, "etcd", "--max-txn-ops=200");
 	add_flag(1, api, "--oidc-ca-file=/oidc/ca.crt");
 	checks_edit(&world_kubeadm(&world.hosts[1], api)->live.config,
@@ -70,14 +68,13 @@ static void forbid_look_while_etcd_stops(struct host *h, const char *what)
 }
 
 /* With Docker, each inspection runs a container, which prolongs the outage. */
-static void a_restore_stops_all_components_after_one_inspection(void **state)
+static void a_restore_stops_all_components_after_one_inspection(void **)
 {
-	(void)state;
 	scenario_options.before_call = forbid_look_while_etcd_stops;
 	scenario_expect("restore cluster ./sample.db", 0, "is restored");
 }
 
-static void status_reports_the_certificates_on_the_hosts(void **state)
+static void status_reports_the_certificates_on_the_hosts(void **)
 {
 	struct cert_pair ca = CERT_PAIR_INIT;
 	const struct cert_spec spec = {
@@ -86,7 +83,6 @@ static void status_reports_the_certificates_on_the_hosts(void **state)
 	};
 	struct err e = ERR_INIT;
 
-	(void)state;
 	(void)scenario_run("cluster status");
 	assert_null(strstr(scenario_output(), PKI));
 	assert_int_equal(cert_issue(&spec, NULL, &ca, &e), 0);
@@ -102,9 +98,8 @@ static void status_reports_the_certificates_on_the_hosts(void **state)
 	assert_null(strstr(scenario_output(), PKI));
 }
 
-static void cluster_info_follows_the_endpoint(void **state)
+static void cluster_info_follows_the_endpoint(void **)
 {
-	(void)state;
 	world_put_object(INFO, "{\"data\":{\"kubeconfig\":\"- cluster:\\n    "
 	                 "server: https://127.0.0.1:6443\\n  name: x\\n\"}}");
 	scenario_expect_no_change(UP, 0, "nothing was changed");
@@ -116,12 +111,11 @@ static void cluster_info_follows_the_endpoint(void **state)
 	scenario_expect_no_change(UP, 0, "nothing was changed");
 }
 
-static void admin_conf_names_the_endpoint_for_joins(void **state)
+static void admin_conf_names_the_endpoint_for_joins(void **)
 {
 	static const char path[] = "/etc/kubernetes/admin.conf";
 	const char *text;
 
-	(void)state;
 	assert_null(strstr(world_file(world.hosts, path)->data, "name: \"\""));
 	scenario_configure(ROLES, KUBEADM "kubeadm: "
 	                   "{control_plane_endpoint: '192.0.2.1:6443'}\n");
@@ -134,12 +128,11 @@ static void admin_conf_names_the_endpoint_for_joins(void **state)
 	assert_non_null(strstr(text, "https://192.0.2.1:6443"));
 }
 
-static void cluster_info_follows_the_ca(void **state)
+static void cluster_info_follows_the_ca(void **)
 {
 	const char *ca = world_file(world.hosts, PKI "ca.crt")->data;
 	struct buf encoded = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	base64_encode(&encoded, ca, strlen(ca), false);
 	world_put_object(INFO, world_text(
 		"{\"data\":{\"kubeconfig\":\"- cluster:\\n    "
@@ -156,12 +149,11 @@ static void cluster_info_follows_the_ca(void **state)
 	buf_close(&encoded);
 }
 
-static void adopt_keeps_the_flags_of_the_kubelets(void **state)
+static void adopt_keeps_the_flags_of_the_kubelets(void **)
 {
 	struct buf file = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (int i = 0; i < 4; i++) {
 		add_flag(i, "kubelet", "--cloud-provider=external");
 		add_flag(i, "kubelet", "--cluster-dns=192.0.2.1");
@@ -193,9 +185,8 @@ static void adopt_keeps_the_flags_of_the_kubelets(void **state)
 	assert_int_equal(checks_count_with("kubelet", "certificates=true"), 1);
 }
 
-static void adopt_refuses_kubelet_flags_that_it_cannot_keep(void **state)
+static void adopt_refuses_kubelet_flags_that_it_cannot_keep(void **)
 {
-	(void)state;
 	world.state_file = NULL;
 	add_flag(0, "kubelet", "--node-labels=a=b");
 	add_flag(0, "kubelet", "--node-labels=c=d");

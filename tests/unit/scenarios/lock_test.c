@@ -36,7 +36,7 @@ static const char *holds_all_locks(void)
 	return NULL;
 }
 
-static void every_changing_command_waits_for_the_holder(void **state)
+static void every_changing_command_waits_for_the_holder(void **)
 {
 	static const char *const commands[] = {
 		UP, REPLACE, "restore cluster ./sample.db",
@@ -45,16 +45,14 @@ static void every_changing_command_waits_for_the_holder(void **state)
 		NULL,
 	};
 
-	(void)state;
 	(void)add_container(2, "lifeboat-lock", true);
 	for (const char *const *c = commands; *c != NULL; c++)
 		scenario_expect_no_change(*c, EXIT_BUSY, "is locked by bob");
 	scenario_expect_no_change("snapshot list --cluster cluster.yml", 0, "");
 }
 
-static void locks_every_reachable_host(void **state)
+static void locks_every_reachable_host(void **)
 {
-	(void)state;
 	scenario_options.invariant = holds_all_locks;
 	scenario_expect(REPLACE, 0, "has rejoined");
 	scenario_assert(is_unlocked);
@@ -69,11 +67,10 @@ static const char *lose_the_race(void)
 	return NULL;
 }
 
-static void loses_a_race_without_a_change(void **state)
+static void loses_a_race_without_a_change(void **)
 {
 	static struct world before;
 
-	(void)state;
 	before = world;
 	scenario_options.invariant = lose_the_race;
 	scenario_expect(REPLACE, EXIT_BUSY, "192.0.2.2: the cluster is locked");
@@ -98,21 +95,19 @@ static void hold_briefly(struct host *h, const char *what)
 	}
 }
 
-static void takes_a_lock_that_has_just_been_released(void **state)
+static void takes_a_lock_that_has_just_been_released(void **)
 {
-	(void)state;
 	scenario_options.before_call = hold_briefly;
 	scenario_options.invariant = holds_all_locks;
 	scenario_expect(REPLACE, 0, "has rejoined");
 }
 
-static void does_not_continue_without_a_lock(void **state)
+static void does_not_continue_without_a_lock(void **)
 {
 	static const char *const calls[] = {
 		"/lifeboat-lock/json", "create?name=lifeboat-lock", NULL,
 	};
 
-	(void)state;
 	for (const char *const *call = calls; *call != NULL; call++) {
 		scenario_options.fail_at = *call;
 		scenario_expect_no_change(REPLACE, 1, "cannot lock the");
@@ -120,9 +115,8 @@ static void does_not_continue_without_a_lock(void **state)
 }
 
 /* Two commands that lock in different orders could block each other. */
-static void locks_in_the_order_of_the_addresses(void **state)
+static void locks_in_the_order_of_the_addresses(void **)
 {
-	(void)state;
 	checks_edit(&world.cluster_yml, "192.0.2.3", "third");
 	checks_edit(&world.cluster_yml, "192.0.2.1", "192.0.2.3");
 	checks_edit(&world.cluster_yml, "third", "192.0.2.1");
@@ -131,9 +125,8 @@ static void locks_in_the_order_of_the_addresses(void **state)
 	assert_non_null(world_container(world.hosts, "lifeboat-lock"));
 }
 
-static void needs_a_majority_of_the_etcd_hosts(void **state)
+static void needs_a_majority_of_the_etcd_hosts(void **)
 {
-	(void)state;
 	world.hosts[2].troubles = UNREACHABLE;
 	scenario_expect(UP, 1, "the others are up to date");
 	world.hosts[1].troubles = UNREACHABLE;
@@ -142,20 +135,18 @@ static void needs_a_majority_of_the_etcd_hosts(void **state)
 	scenario_expect_no_change(REPLACE, 1, "1 of 2 etcd hosts");
 }
 
-static void removes_an_abandoned_lock_after_a_while(void **state)
+static void removes_an_abandoned_lock_after_a_while(void **)
 {
 	const int64_t began_ms = world_now_ms;
 
-	(void)state;
 	(void)add_container(0, "lifeboat-lock", false);
 	scenario_expect(REPLACE, 0, "waiting for bob");
 	/* The simulated clock: its creator had time to start it. */
 	assert_true(world_now_ms - began_ms >= SCENARIO_GAP_MS + 30000);
 }
 
-static void removes_only_the_helpers_of_dead_commands(void **state)
+static void removes_only_the_helpers_of_dead_commands(void **)
 {
-	(void)state;
 	(void)add_container(0, "lifeboat-onhost-killed", true);
 	(void)add_container(1, "lifeboat-onhost.live", true);
 	add_container(2, "lifeboat-drill.killed", true)->labels =
@@ -170,9 +161,8 @@ static void removes_only_the_helpers_of_dead_commands(void **state)
 }
 
 /* Every request counts here, including those for the helper containers. */
-static void locking_survives_every_fault(void **state)
+static void locking_survives_every_fault(void **)
 {
-	(void)state;
 	scenario_options.every_request = true;
 	(void)add_container(0, "lifeboat-onhost-killed", true);
 	scenario_explore(&(struct exploration){

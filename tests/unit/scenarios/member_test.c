@@ -40,9 +40,8 @@ static const char *has_moved(void)
 
 /* ---- member replace ---- */
 
-static void a_replacement_survives_every_fault(void **state)
+static void a_replacement_survives_every_fault(void **)
 {
-	(void)state;
 	world_live_etcd()->alarm = world.hosts[0].data.member_id;
 	before = world;
 	scenario_options.invariant = keeps_quorum_and_old_data;
@@ -52,12 +51,10 @@ static void a_replacement_survives_every_fault(void **state)
 }
 
 /* Lose the response to each change, until it has taken effect. */
-static void lose_next_change(struct host *h, const char *what)
+static void lose_next_change(struct host *, const char *)
 {
 	const struct etcd_member *m = &world_live_etcd()->members[0];
 
-	(void)h;
-	(void)what;
 	if (m->id == before.hosts[0].data.member_id)
 		scenario_options.fail_at = "member remove";
 	else if (m->id == 0)
@@ -66,9 +63,8 @@ static void lose_next_change(struct host *h, const char *what)
 		scenario_options.fail_at = "member promote";
 }
 
-static void a_lost_response_does_not_stop_a_replacement(void **state)
+static void a_lost_response_does_not_stop_a_replacement(void **)
 {
-	(void)state;
 	before = world;
 	scenario_options.invariant = keeps_quorum_and_old_data;
 	scenario_options.before_call = lose_next_change;
@@ -77,9 +73,8 @@ static void a_lost_response_does_not_stop_a_replacement(void **state)
 	scenario_assert(is_replaced);
 }
 
-static void a_replacement_survives_faults_under_kubeadm(void **state)
+static void a_replacement_survives_faults_under_kubeadm(void **)
 {
-	(void)state;
 	scenario_configure("ce ce ce w", "engine: kubeadm");
 	scenario_expect(UP, 0, "the cluster is up");
 	before = world;
@@ -90,9 +85,8 @@ static void a_replacement_survives_faults_under_kubeadm(void **state)
 	});
 }
 
-static void replaces_a_member_on_a_reinstalled_host(void **state)
+static void replaces_a_member_on_a_reinstalled_host(void **)
 {
-	(void)state;
 	before = world;
 	world.hosts[0] = (struct host){ .roles = before.hosts[0].roles };
 	scenario_expect(REPLACE, 0, "has rejoined the cluster");
@@ -100,9 +94,8 @@ static void replaces_a_member_on_a_reinstalled_host(void **state)
 	assert_int_equal(world.hosts[0].data.hash, SCENARIO_LIVE_HASH);
 }
 
-static void keeps_a_member_that_the_quorum_needs(void **state)
+static void keeps_a_member_that_the_quorum_needs(void **)
 {
-	(void)state;
 	world_crash(&world.hosts[2], "etcd");
 	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "quorum loss");
 	world_crash(&world.hosts[0], "etcd");
@@ -116,9 +109,8 @@ static void begin_election(void)
 
 /* An election must not be mistaken for quorum loss, because the advice would
  * be to restore all members. */
-static void a_replacement_waits_for_an_election(void **state)
+static void a_replacement_waits_for_an_election(void **)
 {
-	(void)state;
 	before = world;
 	world_crash(&world.hosts[0], "etcd");
 	begin_election();
@@ -132,9 +124,8 @@ static void a_replacement_waits_for_an_election(void **state)
 }
 
 /* Two of four members are half, but no majority. */
-static void counts_the_majority_of_an_even_cluster(void **state)
+static void counts_the_majority_of_an_even_cluster(void **)
 {
-	(void)state;
 	scenario_configure("ce ce ce w e", "");
 	scenario_expect(UP, 0, "the cluster is up");
 	world_crash(&world.hosts[4], "etcd");
@@ -142,9 +133,8 @@ static void counts_the_majority_of_an_even_cluster(void **state)
 	scenario_expect("member replace node5", 0, "has rejoined");
 }
 
-static void refuses_a_host_that_is_not_a_reachable_member(void **state)
+static void refuses_a_host_that_is_not_a_reachable_member(void **)
 {
-	(void)state;
 	scenario_expect_no_change("member replace node4", 2, "the etcd role");
 	scenario_expect_no_change("member replace node9", EXIT_MISSING,
 	                          "not found");
@@ -164,26 +154,23 @@ static void split_off(int host, uint64_t revision)
 	};
 }
 
-static void refuses_to_join_a_split_brain(void **state)
+static void refuses_to_join_a_split_brain(void **)
 {
-	(void)state;
 	split_off(2, 1);
 	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "split brain");
 	scenario_expect("member replace node3", 0, "has rejoined");
 	scenario_assert(checks_cluster_runs);
 }
 
-static void keeps_data_that_is_ahead_of_the_cluster(void **state)
+static void keeps_data_that_is_ahead_of_the_cluster(void **)
 {
-	(void)state;
 	split_off(0, 9000);
 	world.etcds[1].members[5].id = 79;      /* so it has no leader */
 	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "ahead of");
 }
 
-static void a_failed_step_does_not_lead_to_the_next(void **state)
+static void a_failed_step_does_not_lead_to_the_next(void **)
 {
-	(void)state;
 	before = world;
 	scenario_options.fail_at = "/etcd/stop";
 	scenario_expect(REPLACE, 1, "192.0.2.1");
@@ -197,9 +184,8 @@ static void a_failed_step_does_not_lead_to_the_next(void **state)
 }
 
 /* Two of the four remaining members are no majority. */
-static void a_removal_needs_more_than_half_of_the_rest(void **state)
+static void a_removal_needs_more_than_half_of_the_rest(void **)
 {
-	(void)state;
 	scenario_configure("ce ce ce w e e", "");
 	scenario_expect(UP, 0, "the cluster is up");
 	for (int i = 4; i < 6; i++) {
@@ -211,9 +197,8 @@ static void a_removal_needs_more_than_half_of_the_rest(void **state)
 	assert_int_equal(world_count_members(world_live_etcd()), 5);
 }
 
-static void reports_a_learner_that_fails(void **state)
+static void reports_a_learner_that_fails(void **)
 {
-	(void)state;
 	scenario_options.invariant = checks_cluster_serves;
 	world.hosts[0].troubles = ETCD_CRASHES;
 	scenario_expect(REPLACE, 1, "exits right after starting");
@@ -222,11 +207,10 @@ static void reports_a_learner_that_fails(void **state)
 }
 
 /* A learner has no vote, and etcd allows only one. */
-static void removes_an_abandoned_learner_but_no_other_alarm(void **state)
+static void removes_an_abandoned_learner_but_no_other_alarm(void **)
 {
 	struct etcd *etcd = world_live_etcd();
 
-	(void)state;
 	etcd->members[5] = (struct etcd_member){ .id = 9, .learner = true };
 	etcd->alarm = etcd->members[1].id;
 	scenario_expect(REPLACE, 0, "has rejoined");
@@ -234,18 +218,16 @@ static void removes_an_abandoned_learner_but_no_other_alarm(void **state)
 	assert_int_equal(etcd->alarm, etcd->members[1].id);
 }
 
-static void up_reports_a_member_of_another_cluster(void **state)
+static void up_reports_a_member_of_another_cluster(void **)
 {
-	(void)state;
 	split_off(2, 1);
 	scenario_expect(UP, EXIT_REFUSED, "belong to different clusters");
 }
 
 /* ---- members that cluster.yml adds or removes ---- */
 
-static void moving_a_member_survives_faults(void **state)
+static void moving_a_member_survives_faults(void **)
 {
-	(void)state;
 	scenario_configure("- ce ce w ce", "");
 	scenario_options.invariant = checks_cluster_serves;
 	scenario_explore(&(struct exploration){
@@ -258,9 +240,8 @@ static void moving_a_member_survives_faults(void **state)
 	                       "/etc/kubernetes/ssl/kube-ca.pem"));
 }
 
-static void up_finishes_an_interrupted_join(void **state)
+static void up_finishes_an_interrupted_join(void **)
 {
-	(void)state;
 	scenario_configure("ce ce ce w e", "");
 	scenario_options.invariant = checks_cluster_serves;
 	scenario_options.kill_after = "member add";
@@ -271,9 +252,8 @@ static void up_finishes_an_interrupted_join(void **state)
 	scenario_assert(checks_cluster_runs);
 }
 
-static void replaces_a_lost_host(void **state)
+static void replaces_a_lost_host(void **)
 {
-	(void)state;
 	checks_power_off(&world.hosts[0]);
 	scenario_configure("- ce ce w ce", "");
 	scenario_options.invariant = checks_cluster_serves;
@@ -281,9 +261,8 @@ static void replaces_a_lost_host(void **state)
 	scenario_assert(has_moved);
 }
 
-static void keeps_members_while_the_rest_has_no_quorum(void **state)
+static void keeps_members_while_the_rest_has_no_quorum(void **)
 {
-	(void)state;
 	world.hosts[2].troubles = ETCD_CRASHES;
 	world_crash(&world.hosts[2], "etcd");
 	scenario_configure("c ce ce w", "");
@@ -292,9 +271,8 @@ static void keeps_members_while_the_rest_has_no_quorum(void **state)
 	assert_int_equal(world_count_members(world_live_etcd()), 3);
 }
 
-static void a_host_that_loses_the_role_keeps_its_data(void **state)
+static void a_host_that_loses_the_role_keeps_its_data(void **)
 {
-	(void)state;
 	scenario_configure("c ce ce w", "");
 	scenario_expect(UP, 0, "removing the member");
 	scenario_assert(checks_cluster_runs);
@@ -302,9 +280,8 @@ static void a_host_that_loses_the_role_keeps_its_data(void **state)
 	assert_int_equal(world.hosts[0].data.hash, SCENARIO_LIVE_HASH);
 }
 
-static void stale_data_does_not_replace_the_members(void **state)
+static void stale_data_does_not_replace_the_members(void **)
 {
-	(void)state;
 	world.hosts[4].data = (struct etcd_data){
 		.cluster_id = 77, .member_id = 78, .revision = 1,
 	};
@@ -313,9 +290,8 @@ static void stale_data_does_not_replace_the_members(void **state)
 	assert_null(world_container(&world.hosts[4], "etcd"));
 }
 
-static void never_starts_an_empty_etcd(void **state)
+static void never_starts_an_empty_etcd(void **)
 {
-	(void)state;
 	scenario_configure("c c c w e", "");
 	scenario_expect(UP, EXIT_REFUSED, "continuing would lose all of it");
 	assert_null(world_running(&world.hosts[4], "etcd"));

@@ -75,9 +75,8 @@ static void migrate(void)
 
 /* ---- faults ---- */
 
-static void a_migration_survives_faults(void **state)
+static void a_migration_survives_faults(void **)
 {
-	(void)state;
 	scenario_options.invariant = is_safe;
 	scenario_configure(ROLES, KUBEADM);
 	scenario_explore(&(struct exploration){
@@ -87,9 +86,8 @@ static void a_migration_survives_faults(void **state)
 	});
 }
 
-static void a_rollback_survives_faults(void **state)
+static void a_rollback_survives_faults(void **)
 {
-	(void)state;
 	migrate();
 	scenario_options.invariant = is_safe;
 	scenario_configure(ROLES, "");
@@ -107,9 +105,8 @@ static void expect_blocked(const char *why)
 	scenario_expect_no_change(UP, EXIT_REFUSED, why);
 }
 
-static void needs_healthy_and_prepared_hosts(void **state)
+static void needs_healthy_and_prepared_hosts(void **)
 {
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	world.hosts[3].troubles = KUBEADM_MISSING;
 	expect_blocked("kubeadm is missing");
@@ -120,18 +117,16 @@ static void needs_healthy_and_prepared_hosts(void **state)
 	expect_blocked("only 2 of 3 members are healthy");
 }
 
-static void needs_a_snapshot(void **state)
+static void needs_a_snapshot(void **)
 {
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	for (int i = 0; i < 3; i++)
 		world.hosts[i].troubles = SNAPSHOT_FAILS;
 	scenario_expect_no_change(UP, 1, "cannot take a snapshot before");
 }
 
-static void refuses_other_changes_at_the_same_time(void **state)
+static void refuses_other_changes_at_the_same_time(void **)
 {
-	(void)state;
 	scenario_configure("ce ce e w", KUBEADM);
 	expect_blocked("the node's roles would change");
 	scenario_configure("ce ce ce", KUBEADM);
@@ -144,12 +139,11 @@ static void refuses_other_changes_at_the_same_time(void **state)
 	expect_blocked("would change from 1.30 to 1.31");
 }
 
-static void refuses_to_lose_data_or_tokens(void **state)
+static void refuses_to_lose_data_or_tokens(void **)
 {
 	struct process *api = world_running(world.hosts, "kube-apiserver");
 	struct process *etcd = world_running(world.hosts, "etcd");
 
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	checks_edit(&api->config, "--service-account-issuer=",
 	            "--service-account-issuer=other-");
@@ -158,11 +152,10 @@ static void refuses_to_lose_data_or_tokens(void **state)
 	assert_null(checks_output_has("etcd stores its data in /mnt/etcd"));
 }
 
-static void refuses_to_lose_a_secrets_key(void **state)
+static void refuses_to_lose_a_secrets_key(void **)
 {
 	struct file *f;
 
-	(void)state;
 	scenario_configure(ROLES, ENCRYPT);
 	scenario_expect(UP, 0, "the cluster is up");
 	scenario_configure(ROLES, KUBEADM);
@@ -183,9 +176,8 @@ static void add_daemon_set(const char *namespace, const char *name)
 		namespace, name));
 }
 
-static void refuses_conflicting_workloads(void **state)
+static void refuses_conflicting_workloads(void **)
 {
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	add_daemon_set("cattle-system", "cattle-node-agent");
 	add_daemon_set("kube-system", "kube-proxy");
@@ -197,20 +189,18 @@ static void refuses_conflicting_workloads(void **state)
 	assert_null(checks_output_has("request 650m CPU, but only 600m"));
 }
 
-static void refuses_a_ca_that_expires_soon(void **state)
+static void refuses_a_ca_that_expires_soon(void **)
 {
 	const int64_t now_ms = world_now_ms;
 
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	world_now_ms += INT64_C(3635) * 86400 * 1000;
 	expect_blocked("error: the CA expires on");
 	world_now_ms = now_ms;
 }
 
-static void stops_nothing_until_kubeadm_accepts_every_host(void **state)
+static void stops_nothing_until_kubeadm_accepts_every_host(void **)
 {
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	world.hosts[3].troubles = KUBEADM_REJECTS_CONFIG;
 	scenario_expect(UP, 1, "kubeadm rejects the configuration");
@@ -230,18 +220,16 @@ static void expect_revert(unsigned trouble, const char *name, const char *why)
 	assert_true(world_is_healthy(&world.hosts[1], name));
 }
 
-static void reverts_a_component_that_fails_its_check(void **state)
+static void reverts_a_component_that_fails_its_check(void **)
 {
-	(void)state;
 	expect_revert(KUBEADM_BREAKS_PODS, "kubelet", "cannot reach the API");
 	expect_revert(KUBEADM_REJECTS_TOKENS, "kube-apiserver", "rejects exis");
 	expect_revert(KUBEADM_CANNOT_READ_SECRETS, "kube-apiserver", "500");
 	assert_false(world_by_kubeadm(&world.hosts[2], "kube-apiserver"));
 }
 
-static void does_not_migrate_without_its_checks(void **state)
+static void does_not_migrate_without_its_checks(void **)
 {
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	for (int i = 0; i < 3; i++)
 		world.hosts[i].troubles = API_DENIES_TOKENS;
@@ -249,9 +237,8 @@ static void does_not_migrate_without_its_checks(void **state)
 	assert_int_equal(count_migrated(), 0);
 }
 
-static void checks_what_a_killed_run_did_not(void **state)
+static void checks_what_a_killed_run_did_not(void **)
 {
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	scenario_options.kill_after = "\"place\",\"kube-apiserver\"";
 	assert_int_equal(scenario_run(UP), SCENARIO_KILLED);
@@ -261,9 +248,8 @@ static void checks_what_a_killed_run_did_not(void **state)
 
 /* ---- rolling back and finishing ---- */
 
-static void rolls_back_only_to_the_same_minor_version(void **state)
+static void rolls_back_only_to_the_same_minor_version(void **)
 {
-	(void)state;
 	migrate();
 	scenario_configure(ROLES, "");
 	checks_edit(&world.cluster_yml, "v1.30.3", "v1.31.10");
@@ -276,9 +262,8 @@ static void rolls_back_only_to_the_same_minor_version(void **state)
 	expect_blocked("requires Kubernetes v1.29.7");
 }
 
-static void rolls_back_without_a_snapshot(void **state)
+static void rolls_back_without_a_snapshot(void **)
 {
-	(void)state;
 	migrate();
 	world.hosts[0].troubles = SNAPSHOT_FAILS;
 	scenario_configure(ROLES, "");
@@ -286,9 +271,8 @@ static void rolls_back_without_a_snapshot(void **state)
 	scenario_assert(is_rolled_back);
 }
 
-static void a_rollback_is_unfinished_while_a_host_is_down(void **state)
+static void a_rollback_is_unfinished_while_a_host_is_down(void **)
 {
-	(void)state;
 	migrate();
 	world.hosts[3].troubles = UNREACHABLE;
 	scenario_configure(ROLES, "");
@@ -298,9 +282,8 @@ static void a_rollback_is_unfinished_while_a_host_is_down(void **state)
 	scenario_assert(is_rolled_back);
 }
 
-static void rolls_back_a_stopped_member_first(void **state)
+static void rolls_back_a_stopped_member_first(void **)
 {
-	(void)state;
 	/* Migrate one member, and stop the next. */
 	scenario_configure(ROLES, KUBEADM);
 	scenario_options.kill_after = "\"place\",\"etcd\"";
@@ -314,9 +297,8 @@ static void rolls_back_a_stopped_member_first(void **state)
 	scenario_assert(is_rolled_back);
 }
 
-static void recreates_what_a_killed_rollback_deleted(void **state)
+static void recreates_what_a_killed_rollback_deleted(void **)
 {
-	(void)state;
 	migrate();
 	scenario_configure(ROLES, "");
 	scenario_options.kill_after = "configmaps/kube-proxy";
@@ -328,9 +310,8 @@ static void recreates_what_a_killed_rollback_deleted(void **state)
 	scenario_expect_no_change(UP, 0, "nothing was changed");
 }
 
-static void finishes_only_a_complete_migration(void **state)
+static void finishes_only_a_complete_migration(void **)
 {
-	(void)state;
 	scenario_expect_no_change(FINISH, EXIT_REFUSED, "still runs on RKE");
 	scenario_configure(ROLES, KUBEADM);
 	scenario_options.kill_after = "\"place\",\"etcd\"";
@@ -358,9 +339,8 @@ static void finishes_only_a_complete_migration(void **state)
 	expect_blocked("cannot be rolled back");
 }
 
-static void the_plan_names_the_runtime_of_the_pods(void **state)
+static void the_plan_names_the_runtime_of_the_pods(void **)
 {
-	(void)state;
 	scenario_configure(ROLES, KUBEADM);
 	scenario_expect_no_change("cluster plan", 0,
 	                          "its pods keep running in Docker\n");

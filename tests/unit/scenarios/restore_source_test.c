@@ -37,9 +37,8 @@ static void lose_quorum(uint64_t revision)
 	}
 }
 
-static int write_block(void *file, const void *data, size_t len, struct err *e)
+static int write_block(void *file, const void *data, size_t len, struct err *)
 {
-	(void)e;
 	return fwrite(data, 1, len, file) == len ? 0 : -1;
 }
 
@@ -73,7 +72,7 @@ static void save_snapshot(const char *state)
 
 /* ---- whose data is it? ---- */
 
-static void refuses_a_snapshot_of_another_cluster(void **state)
+static void refuses_a_snapshot_of_another_cluster(void **)
 {
 	static const struct etcd_kv_pair unchanged[] = {
 		{ .key = { "a", 1 }, .mod_revision = 6 },
@@ -84,7 +83,6 @@ static void refuses_a_snapshot_of_another_cluster(void **state)
 		{ .key = { "", 0 } },
 	};
 
-	(void)state;
 	scenario_options.live_keys = unchanged;
 	save_snapshot(world.state_file);
 	scenario_expect_no_change("restore cluster saved.zip --dry-run", 0,
@@ -105,9 +103,8 @@ static const char *with_keys(const char *keys)
 	return world_text(ENCRYPT(", custom_config: %s"), keys);
 }
 
-static void refuses_a_snapshot_whose_secrets_key_is_missing(void **state)
+static void refuses_a_snapshot_whose_secrets_key_is_missing(void **)
 {
-	(void)state;
 	scenario_write_secret();
 	scenario_expect_no_change("restore cluster secret.db", EXIT_REFUSED,
 	                          "key 'key1' is missing");
@@ -128,9 +125,8 @@ static void refuses_a_snapshot_whose_secrets_key_is_missing(void **state)
 }
 
 /* The key that signs service account tokens still identifies the cluster. */
-static void accepts_a_snapshot_from_before_a_new_ca(void **state)
+static void accepts_a_snapshot_from_before_a_new_ca(void **)
 {
-	(void)state;
 	save_snapshot(world.state_file);
 	scenario_expect("cert rotate --rotate-ca --key-type ecdsa-p256", 0, "");
 	scenario_expect("cert rotate --drop-old-ca --key-type ecdsa-p256", 0,
@@ -140,9 +136,8 @@ static void accepts_a_snapshot_from_before_a_new_ca(void **state)
 
 /* ---- damage ---- */
 
-static void refuses_a_damaged_snapshot(void **state)
+static void refuses_a_damaged_snapshot(void **)
 {
-	(void)state;
 	assert_int_equal(system("cp sample.db damaged.db && printf x | dd "
 	                        "of=damaged.db bs=1 seek=9000 conv=notrunc "
 	                        "status=none"), 0);
@@ -150,9 +145,8 @@ static void refuses_a_damaged_snapshot(void **state)
 	                          "is damaged");
 }
 
-static void has_the_host_record_the_damage(void **state)
+static void has_the_host_record_the_damage(void **)
 {
-	(void)state;
 	give_samples(1, "changes", "printf xxxx | dd of=" SNAPSHOT ".tar.zst "
 	             "bs=1 seek=200 conv=notrunc status=none");
 	scenario_expect_no_change("restore cluster " SNAPSHOT " --dry-run",
@@ -169,9 +163,8 @@ static void expect_revision(const char *target, int revision)
 	                world_text("ready to restore revision %d;", revision));
 }
 
-static void restores_a_name_a_revision_or_a_time(void **state)
+static void restores_a_name_a_revision_or_a_time(void **)
 {
-	(void)state;
 	give_samples(2, "changes", "true");
 	expect_revision(SNAPSHOT, 1);
 	expect_revision("--revision 20", 20);
@@ -187,9 +180,8 @@ static void restores_a_name_a_revision_or_a_time(void **state)
 	                          "did you mean '" SNAPSHOT);
 }
 
-static void refuses_latest_while_etcd_has_quorum(void **state)
+static void refuses_latest_while_etcd_has_quorum(void **)
 {
-	(void)state;
 	give_samples(0, "changes", "true");
 	scenario_expect_no_change("restore cluster latest", EXIT_REFUSED,
 	                          "etcd still has quorum");
@@ -197,9 +189,8 @@ static void refuses_latest_while_etcd_has_quorum(void **state)
 	                          EXIT_REFUSED, "etcd still has quorum");
 }
 
-static void a_file_named_latest_is_restored_only_by_its_path(void **state)
+static void a_file_named_latest_is_restored_only_by_its_path(void **)
 {
-	(void)state;
 	give_samples(0, "changes", "cp ../sample.db ../latest");
 	scenario_expect_no_change("restore cluster latest", EXIT_REFUSED,
 	                          "give ./latest");
@@ -208,9 +199,8 @@ static void a_file_named_latest_is_restored_only_by_its_path(void **state)
 	assert_int_equal(remove("latest"), 0);
 }
 
-static void a_damaged_base_is_recorded_and_replaced(void **state)
+static void a_damaged_base_is_recorded_and_replaced(void **)
 {
-	(void)state;
 	give_samples(0, "changes", "printf xxxx | dd of=" SNAPSHOT ".tar.zst "
 	             "bs=1 seek=200 conv=notrunc status=none");
 	give_samples(1, "changes", "rm *.changes");
@@ -221,9 +211,8 @@ static void a_damaged_base_is_recorded_and_replaced(void **state)
 	scenario_assert(checks_cluster_runs);
 }
 
-static void a_change_log_that_fails_is_not_left_out_unasked(void **state)
+static void a_change_log_that_fails_is_not_left_out_unasked(void **)
 {
-	(void)state;
 	give_samples(1, "changes", "true");
 	lose_quorum(20);
 	scenario_options.fail_at = ".changes";
@@ -234,9 +223,8 @@ static void a_change_log_that_fails_is_not_left_out_unasked(void **state)
 	                "live etcd data revision 20");
 }
 
-static void latest_is_the_longest_change_log(void **state)
+static void latest_is_the_longest_change_log(void **)
 {
-	(void)state;
 	give_samples(0, "changes", "truncate -s 1000 *.changes");
 	give_samples(1, "changes", "true");
 	give_samples(2, "changes", "rm *.changes");
@@ -244,9 +232,8 @@ static void latest_is_the_longest_change_log(void **state)
 	expect_revision("latest", 32);
 }
 
-static void latest_is_a_survivor_with_newer_data(void **state)
+static void latest_is_a_survivor_with_newer_data(void **)
 {
-	(void)state;
 	give_samples(0, "changes", "true");
 	lose_quorum(40);
 	/* A stopped member is started, and it is the newer one. */
@@ -257,9 +244,8 @@ static void latest_is_a_survivor_with_newer_data(void **state)
 	                "192.0.2.3        live etcd data revision 41");
 }
 
-static void a_survivor_must_reach_the_change_log(void **state)
+static void a_survivor_must_reach_the_change_log(void **)
 {
-	(void)state;
 	give_samples(1, "changes", "true");
 	lose_quorum(31);
 	expect_revision("latest", 32);
@@ -268,9 +254,8 @@ static void a_survivor_must_reach_the_change_log(void **state)
 	                "live etcd data revision 32");
 }
 
-static void a_survivor_is_used_without_any_snapshot(void **state)
+static void a_survivor_is_used_without_any_snapshot(void **)
 {
-	(void)state;
 	lose_quorum(40);
 	scenario_expect("restore cluster latest --dry-run", 0,
 	                "live etcd data revision 40;");
@@ -278,17 +263,15 @@ static void a_survivor_is_used_without_any_snapshot(void **state)
 	scenario_expect_no_change("restore cluster latest", 1, "192.0.2.1");
 }
 
-static void a_named_timeline_ignores_the_survivor(void **state)
+static void a_named_timeline_ignores_the_survivor(void **)
 {
-	(void)state;
 	give_samples(0, "restored", "true");
 	lose_quorum(40);
 	expect_revision("--timeline 0-c393a9c8", 10);
 }
 
-static void a_host_that_cannot_be_listed_is_not_skipped(void **state)
+static void a_host_that_cannot_be_listed_is_not_skipped(void **)
 {
-	(void)state;
 	give_samples(1, "changes", "true");
 	lose_quorum(1);
 	scenario_options.fail_at = "[\"backups\",";
@@ -296,9 +279,8 @@ static void a_host_that_cannot_be_listed_is_not_skipped(void **state)
 }
 
 /* After a restore, revisions 3 to 8 exist on two timelines. */
-static void latest_is_on_the_current_timeline(void **state)
+static void latest_is_on_the_current_timeline(void **)
 {
-	(void)state;
 	give_samples(0, "restored", "true");
 	lose_quorum(1);
 	/* These old files have no timeline ID that would connect them. */
@@ -312,9 +294,8 @@ static void latest_is_on_the_current_timeline(void **state)
 	                          "--timeline");
 }
 
-static void refuses_a_revision_that_hosts_have_on_two_timelines(void **state)
+static void refuses_a_revision_that_hosts_have_on_two_timelines(void **)
 {
-	(void)state;
 	give_samples(0, "restored", "rm *175238Z*");
 	give_samples(1, "restored", "rm *175230Z* *175231Z*");
 	scenario_expect_no_change("restore cluster --revision 6", EXIT_REFUSED,
@@ -326,9 +307,8 @@ static const char *has_the_newest_data(void)
 	return checks_output_has("revision 32;");
 }
 
-static void choosing_the_source_survives_every_fault(void **state)
+static void choosing_the_source_survives_every_fault(void **)
 {
-	(void)state;
 	give_samples(1, "changes", "true");
 	lose_quorum(20);
 	scenario_explore(&(struct exploration){

@@ -183,15 +183,13 @@ static void explore_restore(unsigned call_stride, unsigned recovery_stride)
 
 /* ---- a fault at every call ---- */
 
-static void survives_every_fault(void **state)
+static void survives_every_fault(void **)
 {
-	(void)state;
 	explore_restore(1, 7);
 }
 
-static void survives_faults_under_kubeadm(void **state)
+static void survives_faults_under_kubeadm(void **)
 {
-	(void)state;
 	scenario_options.invariant = NULL;
 	scenario_configure("ce ce ce w", "engine: kubeadm");
 	scenario_expect(UP, 0, "the cluster is up");
@@ -200,9 +198,8 @@ static void survives_faults_under_kubeadm(void **state)
 	explore_restore(11, 13);
 }
 
-static void a_rollback_survives_faults(void **state)
+static void a_rollback_survives_faults(void **)
 {
-	(void)state;
 	scenario_options.kill_after = "/kube-apiserver/start";
 	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
 	assert_true(world_write() != 0);
@@ -216,9 +213,8 @@ static void a_rollback_survives_faults(void **state)
 
 /* ---- checks before anything stops ---- */
 
-static void stops_nothing_unless_all_hosts_are_staged(void **state)
+static void stops_nothing_unless_all_hosts_are_staged(void **)
 {
-	(void)state;
 	world.hosts[2].troubles = DISK_FULL;
 	scenario_expect_no_change(RESTORE, EXIT_REFUSED, "not enough disk");
 	world.hosts[2].troubles = STAGES_OTHER_DATA;
@@ -228,9 +224,8 @@ static void stops_nothing_unless_all_hosts_are_staged(void **state)
 	scenario_expect_no_change(RESTORE, 1, "no service was stopped");
 }
 
-static void needs_all_control_plane_nodes_but_no_worker(void **state)
+static void needs_all_control_plane_nodes_but_no_worker(void **)
 {
-	(void)state;
 	world.hosts[2].troubles = UNREACHABLE;
 	scenario_expect_no_change(RESTORE, 1, "192.0.2.3: no route to host");
 	world.hosts[2].troubles = 0;
@@ -238,19 +233,17 @@ static void needs_all_control_plane_nodes_but_no_worker(void **state)
 	scenario_expect(RESTORE, 0, SKIPS_WORKER);
 }
 
-static void refuses_expired_certificates(void **state)
+static void refuses_expired_certificates(void **)
 {
 	const int64_t now_ms = world_now_ms;
 
-	(void)state;
 	world_now_ms += INT64_C(20) * 365 * 86400 * 1000;
 	scenario_expect_no_change(RESTORE, EXIT_REFUSED, "has expired");
 	world_now_ms = now_ms;
 }
 
-static void a_dry_run_changes_nothing(void **state)
+static void a_dry_run_changes_nothing(void **)
 {
-	(void)state;
 	scenario_expect_no_change(RESTORE " --dry-run", 0,
 	                          "ready to restore revision 8");
 	scenario_options.kill_after = "\"forth\"";
@@ -263,49 +256,43 @@ static void a_dry_run_changes_nothing(void **state)
 
 /* ---- after the switch ---- */
 
-static void stops_the_kubelets_until_the_api_is_back(void **state)
+static void stops_the_kubelets_until_the_api_is_back(void **)
 {
-	(void)state;
 	world_put_object(LEASE, "{}");
 	scenario_options.invariant = starts_the_api_before_the_kubelets;
 	scenario_expect(RESTORE, 0, "the old data is kept");
 	assert_null(world_object(LEASE));
 }
 
-static void rolls_back_if_a_member_has_other_data(void **state)
+static void rolls_back_if_a_member_has_other_data(void **)
 {
-	(void)state;
 	world.hosts[1].troubles = CORRUPTS_STAGED_DATA;
 	scenario_expect(RESTORE, EXIT_DAMAGED, "rolled back to its old data");
 	scenario_assert(is_rolled_back);
 }
 
-static void rolls_back_if_a_member_does_not_start(void **state)
+static void rolls_back_if_a_member_does_not_start(void **)
 {
-	(void)state;
 	scenario_options.fail_at = "/etcd/start";
 	scenario_expect(RESTORE, 1, "rolled back to its old data");
 	scenario_assert(is_rolled_back);
 }
 
-static void services_keep_their_pods(void **state)
+static void services_keep_their_pods(void **)
 {
-	(void)state;
 	scenario_options.invariant = checks_controllers_started_last;
 	scenario_expect(RESTORE, 0, "the cluster is restored");
 }
 
-static void reports_a_node_that_does_not_return(void **state)
+static void reports_a_node_that_does_not_return(void **)
 {
-	(void)state;
 	world.hosts[3].troubles = NODE_STAYS_UNREADY;
 	scenario_expect(RESTORE, 1, "node 'node4' is not ready");
 	assert_int_equal(world_count_healthy("kube-controller-manager"), 3);
 }
 
-static void reports_a_failed_first_snapshot(void **state)
+static void reports_a_failed_first_snapshot(void **)
 {
-	(void)state;
 	world.hosts[1].troubles = SNAPSHOT_FAILS;
 	scenario_expect(RESTORE, 1, "taking a new snapshot failed");
 }
@@ -326,9 +313,8 @@ static unsigned restore_large(int exit_code, const char *text)
 	return digits;
 }
 
-static void leaves_large_snapshots_to_running_daemons(void **state)
+static void leaves_large_snapshots_to_running_daemons(void **)
 {
-	(void)state;
 	scenario_options.invariant = NULL;
 	assert_int_equal(restore_large(0, "left to the daemon"), 100);
 	world_running(&world.hosts[2], "etcd-rolling-snapshots")->runs = false;
@@ -342,9 +328,8 @@ static void leaves_large_snapshots_to_running_daemons(void **state)
 
 static unsigned ranges;
 
-static void count_ranges(struct host *h, const char *what)
+static void count_ranges(struct host *, const char *what)
 {
-	(void)h;
 	if (strstr(what, "range") != NULL && ranges++ > 0)
 		world_violate("a second member is asked for the changes");
 }
@@ -366,17 +351,15 @@ static void drop_one_hash_of_the_new_data(struct host *h, const char *what)
 	scenario_options.fail_at = "hash";
 }
 
-static void one_failed_request_does_not_roll_back(void **state)
+static void one_failed_request_does_not_roll_back(void **)
 {
-	(void)state;
 	scenario_options.before_call = drop_one_hash_of_the_new_data;
 	scenario_expect(RESTORE, 0, "the cluster is restored to revision 8");
 	scenario_assert(is_restored);
 }
 
-static void lists_changes_without_overloading_etcd(void **state)
+static void lists_changes_without_overloading_etcd(void **)
 {
-	(void)state;
 	scenario_options.before_call = count_ranges;
 	scenario_options.fail_at = "range";
 	scenario_expect(RESTORE " --dry-run", 0, "cannot list the objects");
@@ -388,7 +371,7 @@ static void lists_changes_without_overloading_etcd(void **state)
 }
 
 /* The snapshot has a, foo, leased, t1 and t2, at revisions 6, 3, 7, 8 and 8. */
-static void lists_every_difference_from_the_live_data(void **state)
+static void lists_every_difference_from_the_live_data(void **)
 {
 	static const struct etcd_kv_pair live[] = {
 		{ .key = { "foo", 3 }, .mod_revision = 2 },
@@ -398,7 +381,6 @@ static void lists_every_difference_from_the_live_data(void **state)
 		{ .key = { "", 0 } },
 	};
 
-	(void)state;
 	scenario_options.live_keys = live;
 	scenario_expect(RESTORE " --dry-run", 0, "discards changes to these "
 	                "objects (3 in total): foo, new, t1\n");
@@ -406,7 +388,7 @@ static void lists_every_difference_from_the_live_data(void **state)
 	                       "objects (2 in total): a, t2\n"));
 }
 
-static void a_busy_writer_hides_no_other_change(void **state)
+static void a_busy_writer_hides_no_other_change(void **)
 {
 	static const struct etcd_kv_pair live[] = {
 		{ .key = { "cm/busy/1", 9 }, .mod_revision = 9 },
@@ -416,15 +398,13 @@ static void a_busy_writer_hides_no_other_change(void **state)
 		{ .key = { "", 0 } },
 	};
 
-	(void)state;
 	scenario_options.live_keys = live;
 	scenario_expect(RESTORE " --dry-run", 0, "(4 in total): cm/busy/1, "
 	                "cm/busy/2, cm/busy2/1, and 1 more\n");
 }
 
-static void resumes_only_with_the_same_snapshot(void **state)
+static void resumes_only_with_the_same_snapshot(void **)
 {
-	(void)state;
 	scenario_options.kill_after = "\"forth\"";
 	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
 	checks_remove_helpers();
@@ -437,9 +417,8 @@ static void resumes_only_with_the_same_snapshot(void **state)
 }
 
 /* The second run discards the staged data, by which --abort finds the first. */
-static void reports_what_an_earlier_run_may_have_stopped(void **state)
+static void reports_what_an_earlier_run_may_have_stopped(void **)
 {
-	(void)state;
 	scenario_options.invariant = keeps_old_data;
 	scenario_options.kill_after = "/etcd/stop";
 	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
@@ -449,9 +428,8 @@ static void reports_what_an_earlier_run_may_have_stopped(void **state)
 	scenario_assert(is_rolled_back);
 }
 
-static void a_second_run_does_not_hide_stopped_services(void **state)
+static void a_second_run_does_not_hide_stopped_services(void **)
 {
-	(void)state;
 	scenario_options.invariant = keeps_old_data;
 	scenario_options.kill_after = "/etcd/stop";
 	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
@@ -465,9 +443,8 @@ static void a_second_run_does_not_hide_stopped_services(void **state)
 	scenario_assert(is_rolled_back);
 }
 
-static void cannot_abort_what_is_absent_or_committed(void **state)
+static void cannot_abort_what_is_absent_or_committed(void **)
 {
-	(void)state;
 	scenario_expect_no_change(ABORT, EXIT_MISSING, "no interrupted");
 	scenario_options.kill_after = "\"end\"";
 	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
@@ -475,9 +452,8 @@ static void cannot_abort_what_is_absent_or_committed(void **state)
 	scenario_expect_no_change(ABORT, EXIT_REFUSED, "the data is restored");
 }
 
-static void rolls_back_after_ctrl_c(void **state)
+static void rolls_back_after_ctrl_c(void **)
 {
-	(void)state;
 	scenario_options.fault = FAULT_INTERRUPT;
 	scenario_options.fail_at = "\"data-dir\"";
 	assert_int_not_equal(scenario_run(RESTORE), 0);
@@ -488,9 +464,8 @@ static void rolls_back_after_ctrl_c(void **state)
 }
 
 /* The component still runs, but has already lost its restart policy. */
-static void rolls_back_a_host_that_was_lost_during_a_stop(void **state)
+static void rolls_back_a_host_that_was_lost_during_a_stop(void **)
 {
-	(void)state;
 	scenario_options.fault = FAULT_HOST_LOST;
 	scenario_options.fail_at = "/kube-scheduler/stop";
 	scenario_expect(RESTORE, 1, "rerun the command with --abort");
@@ -499,9 +474,8 @@ static void rolls_back_a_host_that_was_lost_during_a_stop(void **state)
 	assert_true(checks_is_untouched(&before, 0, "kube-apiserver"));
 }
 
-static void names_the_repair_for_a_worker_that_abort_left(void **state)
+static void names_the_repair_for_a_worker_that_abort_left(void **)
 {
-	(void)state;
 	scenario_options.kill_after = "/kube-apiserver/start";
 	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
 	world.hosts[3].troubles = NODE_STAYS_UNREADY;
@@ -512,9 +486,8 @@ static void names_the_repair_for_a_worker_that_abort_left(void **state)
 	scenario_assert(is_rolled_back);
 }
 
-static void a_second_restore_creates_another_cluster(void **state)
+static void a_second_restore_creates_another_cluster(void **)
 {
-	(void)state;
 	scenario_expect(RESTORE, 0, "the cluster is restored");
 	before = world;
 	scenario_options.invariant = keeps_old_data;
@@ -522,9 +495,8 @@ static void a_second_restore_creates_another_cluster(void **state)
 	scenario_assert(is_restored);
 }
 
-static void includes_a_control_plane_node_without_etcd(void **state)
+static void includes_a_control_plane_node_without_etcd(void **)
 {
-	(void)state;
 	scenario_options.invariant = NULL;
 	scenario_configure("e ce ce w c", "");
 	scenario_expect(UP, 0, "the cluster is up");
@@ -564,9 +536,8 @@ static void expect_resume(void)
 	assert_int_equal(world_served_writes(), world.writes);
 }
 
-static void a_failed_resume_does_not_disturb_the_cluster(void **state)
+static void a_failed_resume_does_not_disturb_the_cluster(void **)
 {
-	(void)state;
 	fail_and_write("/kube-scheduler/start");
 	world_put_object(LEASE, "{}");
 	scenario_options.invariant = keeps_serving;
@@ -579,9 +550,8 @@ static void a_failed_resume_does_not_disturb_the_cluster(void **state)
 	assert_non_null(world_object(LEASE));
 }
 
-static void half_a_commit_resumes_even_after_a_cleanup(void **state)
+static void half_a_commit_resumes_even_after_a_cleanup(void **)
 {
-	(void)state;
 	fail_and_write("\"end\"");
 	assert_non_null(checks_output_has("--abort"));
 	scenario_options.invariant = keeps_serving;
@@ -593,18 +563,16 @@ static void half_a_commit_resumes_even_after_a_cleanup(void **state)
 	expect_resume();
 }
 
-static void a_kill_during_the_last_steps_is_resumed(void **state)
+static void a_kill_during_the_last_steps_is_resumed(void **)
 {
-	(void)state;
 	scenario_options.kill_after = "\"save\"";
 	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
 	assert_true(world_write() != 0);
 	expect_resume();
 }
 
-static void abort_keeps_new_writes_until_the_cleanup(void **state)
+static void abort_keeps_new_writes_until_the_cleanup(void **)
 {
-	(void)state;
 	fail_and_write("/kube-scheduler/start");
 	scenario_options.invariant = keeps_old_data;
 	scenario_expect(ABORT, 0, "-rolled-back/old' until 'lifeboat restore "
@@ -617,9 +585,8 @@ static void abort_keeps_new_writes_until_the_cleanup(void **state)
 	assert_int_equal(world_stored_writes(), 0);
 }
 
-static void no_member_is_replaced_during_a_restore(void **state)
+static void no_member_is_replaced_during_a_restore(void **)
 {
-	(void)state;
 	fail_and_write("/kube-scheduler/start");
 	scenario_expect_no_change("member replace node1", EXIT_BUSY,
 	                          "is unfinished");
@@ -638,9 +605,8 @@ static const char *keeps_quorum(void)
 	return world_live_etcd() == NULL ? "etcd has lost quorum" : NULL;
 }
 
-static void resumes_after_a_rollback_of_a_minority(void **state)
+static void resumes_after_a_rollback_of_a_minority(void **)
 {
-	(void)state;
 	fail_and_write("/kube-scheduler/start");
 	scenario_options.invariant = keeps_quorum;
 	scenario_options.before_call = fail_on_two_hosts;
@@ -651,9 +617,8 @@ static void resumes_after_a_rollback_of_a_minority(void **state)
 
 /* ---- undoing ---- */
 
-static void the_undo_command_restores_the_replaced_history(void **state)
+static void the_undo_command_restores_the_replaced_history(void **)
 {
-	(void)state;
 	assert_int_equal(system(world_text("install -m 600 '%s' key",
 		scenario_source("tests/data/released/6c1e28a/identity"))), 0);
 	checks_give_own_backups("6c1e28a/sealed-changes");
@@ -670,9 +635,8 @@ static void the_undo_command_restores_the_replaced_history(void **state)
 	scenario_assert(is_restored);
 }
 
-static void backups_of_other_data_are_not_offered_as_an_undo(void **state)
+static void backups_of_other_data_are_not_offered_as_an_undo(void **)
 {
-	(void)state;
 	scenario_give_snapshots(&world.hosts[0], scenario_source(
 		"tests/data/released/6c1e28a/changes"));
 	scenario_expect(RESTORE, 0, "no snapshot on the hosts matches");
@@ -682,11 +646,10 @@ static void backups_of_other_data_are_not_offered_as_an_undo(void **state)
 /* ---- lost hosts ---- */
 
 /* An API server that knew a lost member could read stale data from it. */
-static void restores_on_the_remaining_host(void **state)
+static void restores_on_the_remaining_host(void **)
 {
 	const struct process *api, *proxy;
 
-	(void)state;
 	scenario_options.invariant = NULL;
 	checks_power_off(&world.hosts[1]);
 	checks_power_off(&world.hosts[2]);
@@ -700,9 +663,8 @@ static void restores_on_the_remaining_host(void **state)
 	assert_null(strstr(proxy->config, "192.0.2.2"));
 }
 
-static void rebuilds_only_on_empty_hosts(void **state)
+static void rebuilds_only_on_empty_hosts(void **)
 {
-	(void)state;
 	scenario_options.invariant = NULL;
 	scenario_expect_no_change("restore rebuild ./sample.db", EXIT_REFUSED,
 	                          "a rebuild needs empty hosts");

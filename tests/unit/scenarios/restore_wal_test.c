@@ -147,9 +147,8 @@ static void expect_output(const char *text)
 
 /* ---- nothing is lost ---- */
 
-static void restores_the_longest_wal(void **state)
+static void restores_the_longest_wal(void **)
 {
-	(void)state;
 	cut_power(3, 5, 4);
 	expect_ready("", BASE_REVISION + 5);
 	scenario_expect(LATEST, 0, "restored to revision 13;");
@@ -161,9 +160,8 @@ static void restores_the_longest_wal(void **state)
 	assert_int_not_equal(system("ls -A | grep ^lifeboat-"), 0);
 }
 
-static void combines_members_with_different_damage(void **state)
+static void combines_members_with_different_damage(void **)
 {
-	(void)state;
 	cut_power(5, 5, 4);
 	destroy(0, DATABASE);
 	damage(1, MEMBER SEGMENT, 60, 50);
@@ -173,12 +171,11 @@ static void combines_members_with_different_damage(void **state)
 }
 
 /* A member applies only the entries that it knows to be committed. */
-static void prefers_the_wal_to_a_running_member(void **state)
+static void prefers_the_wal_to_a_running_member(void **)
 {
 	const struct process running =
 		*world_container(&world.hosts[0], "etcd");
 
-	(void)state;
 	cut_power(5, 5, 5);
 	*world_container(&world.hosts[0], "etcd") = running;
 	world.hosts[0].data.revision = BASE_REVISION;
@@ -187,9 +184,8 @@ static void prefers_the_wal_to_a_running_member(void **state)
 
 /* ---- claims ---- */
 
-static void a_minority_of_wals_promises_nothing(void **state)
+static void a_minority_of_wals_promises_nothing(void **)
 {
-	(void)state;
 	cut_power(3, 5, 5);
 	for (int i = 1; i < 3; i++) {
 		remove_file(i, DATABASE);
@@ -200,9 +196,8 @@ static void a_minority_of_wals_promises_nothing(void **state)
 	assert_non_null(checks_output_has(NOTHING_LOST));
 }
 
-static void ignores_a_member_of_another_cluster(void **state)
+static void ignores_a_member_of_another_cluster(void **)
 {
-	(void)state;
 	cut_power(5, 5, 5);
 	give_wal(0, CLUSTER_ID + 1, 1);
 	expect_ready("", BASE_REVISION + 5);
@@ -212,9 +207,8 @@ static void ignores_a_member_of_another_cluster(void **state)
 }
 
 /* The longer WAL may be that of a member that has missed a restore. */
-static void asks_which_history_to_keep(void **state)
+static void asks_which_history_to_keep(void **)
 {
-	(void)state;
 	cut_power(2, 2, 2);
 	give_wal(2, CLUSTER_ID + 1, 9);
 	scenario_expect_no_change(LATEST, EXIT_REFUSED, "add --history HOST");
@@ -230,18 +224,16 @@ static void asks_which_history_to_keep(void **state)
 	scenario_assert(checks_cluster_runs);
 }
 
-static void a_chosen_history_wins_over_newer_backups(void **state)
+static void a_chosen_history_wins_over_newer_backups(void **)
 {
-	(void)state;
 	give_backups("true");
 	cut_power(5, 5, 5);
 	scenario_expect_no_change(LATEST, EXIT_REFUSED, "or --history HOST");
 	expect_ready(" --history 192.0.2.1", BASE_REVISION + 5);
 }
 
-static void newer_backups_win(void **state)
+static void newer_backups_win(void **)
 {
-	(void)state;
 	give_backups("true");
 	cut_power(5, 5, 5);
 	scenario_expect_no_change(LATEST, EXIT_REFUSED, "quorum end at 13");
@@ -257,9 +249,8 @@ static void newer_backups_win(void **state)
 	expect_output("at revision 34; the backups end at revision 32");
 }
 
-static void an_explicit_target_ignores_the_wals(void **state)
+static void an_explicit_target_ignores_the_wals(void **)
 {
-	(void)state;
 	give_backups("true");
 	cut_power(26, 26, 26);
 	expect_ready(" --at latest", 32);
@@ -270,9 +261,8 @@ static void an_explicit_target_ignores_the_wals(void **state)
 
 /* ---- consent ---- */
 
-static void damaged_wals_need_consent(void **state)
+static void damaged_wals_need_consent(void **)
 {
-	(void)state;
 	cut_power(5, 5, 5);
 	for (int i = 0; i < 3; i++)
 		damage(i, MEMBER SEGMENT, 12, 4);
@@ -284,9 +274,8 @@ static void damaged_wals_need_consent(void **state)
 	assert_non_null(checks_output_has(NOTHING_LOST));
 }
 
-static void a_refusal_names_the_source_and_what_may_be_lost(void **state)
+static void a_refusal_names_the_source_and_what_may_be_lost(void **)
 {
-	(void)state;
 	cut_power(5, 5, 5);
 	remove_file(1, DATABASE);
 	remove_file(1, MEMBER SEGMENT);
@@ -299,9 +288,8 @@ static void a_refusal_names_the_source_and_what_may_be_lost(void **state)
 	expect_ready(" --accept-loss", BASE_REVISION + 5);
 }
 
-static void useless_files_need_consent(void **state)
+static void useless_files_need_consent(void **)
 {
-	(void)state;
 	give_backups("true");
 	cut_power(5, 5, 5);
 	for (int i = 0; i < 3; i++)
@@ -310,9 +298,8 @@ static void useless_files_need_consent(void **state)
 	expect_ready(" --accept-loss", 32);
 }
 
-static void a_newer_change_log_that_fails_needs_consent(void **state)
+static void a_newer_change_log_that_fails_needs_consent(void **)
 {
-	(void)state;
 	give_backups("true");
 	cut_power(5, 5, 5);
 	scenario_options.fail_at = ".changes";
@@ -321,9 +308,8 @@ static void a_newer_change_log_that_fails_needs_consent(void **state)
 	expect_ready(" --accept-loss", BASE_REVISION + 5);
 }
 
-static void an_unread_host_needs_a_quorum_or_consent(void **state)
+static void an_unread_host_needs_a_quorum_or_consent(void **)
 {
-	(void)state;
 	cut_power(5, 5, 4);
 	scenario_options.fail_at = "wal";
 	expect_ready("", BASE_REVISION + 5);
@@ -335,9 +321,8 @@ static void an_unread_host_needs_a_quorum_or_consent(void **state)
 	expect_ready(" --accept-loss", BASE_REVISION + 4);
 }
 
-static void files_without_an_etcd_are_not_ignored(void **state)
+static void files_without_an_etcd_are_not_ignored(void **)
 {
-	(void)state;
 	give_backups("true");
 	cut_power(26, 26, 26);
 	for (int i = 0; i < 3; i++)
@@ -351,9 +336,8 @@ static void files_without_an_etcd_are_not_ignored(void **state)
 }
 
 /* A fourth etcd host is not among the three members that the files name. */
-static void a_quorum_does_not_excuse_a_host_outside_it(void **state)
+static void a_quorum_does_not_excuse_a_host_outside_it(void **)
 {
-	(void)state;
 	scenario_configure("ce ce ce we", "");
 	scenario_expect(UP, 0, "the cluster is up");
 	cut_power(5, 5, 5);
@@ -370,12 +354,11 @@ static void accept_a_write(struct host *h, const char *what)
 		h->data.revision = BASE_REVISION + 6;
 }
 
-static void stops_if_a_member_has_new_writes(void **state)
+static void stops_if_a_member_has_new_writes(void **)
 {
 	const struct process running =
 		*world_container(&world.hosts[0], "etcd");
 
-	(void)state;
 	cut_power(5, 5, 5);
 	*world_container(&world.hosts[0], "etcd") = running;
 	world.hosts[0].data.revision = BASE_REVISION;
@@ -398,9 +381,8 @@ static void commit_again(struct host *h, const char *what)
 	free(data);
 }
 
-static void leaves_out_a_database_that_keeps_changing(void **state)
+static void leaves_out_a_database_that_keeps_changing(void **)
 {
-	(void)state;
 	cut_power(5, 4, 4);
 	scenario_options.before_call = commit_again;
 	scenario_expect(LATEST " --dry-run", 0, "restore revision 13;");
@@ -416,9 +398,8 @@ static void start_members(struct host *h, const char *what)
 	world_container(h, "etcd")->healthy_at_ms = 0;
 }
 
-static void stops_if_quorum_returns(void **state)
+static void stops_if_quorum_returns(void **)
 {
-	(void)state;
 	cut_power(5, 5, 5);
 	scenario_options.before_call = start_members;
 	scenario_expect(LATEST, EXIT_REFUSED, "etcd has regained quorum");
@@ -445,9 +426,8 @@ static const char *completes(void)
 	       ? NULL : has_every_write();
 }
 
-static void survives_every_fault(void **state)
+static void survives_every_fault(void **)
 {
-	(void)state;
 	cut_power(5, 5, 4);
 	scenario_explore(&(struct exploration){
 		.command = LATEST, .succeeded = has_every_write,

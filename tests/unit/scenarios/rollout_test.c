@@ -57,18 +57,16 @@ static void use_kubeadm(void)
 
 /* ---- creating and updating ---- */
 
-static void a_second_run_changes_nothing(void **state)
+static void a_second_run_changes_nothing(void **)
 {
-	(void)state;
 	scenario_assert(checks_cluster_runs);
 	scenario_expect_no_change(UP, 0, "nothing was changed");
 	use_kubeadm();
 	scenario_expect_no_change(UP, 0, "nothing was changed");
 }
 
-static void creation_survives_faults(void **state)
+static void creation_survives_faults(void **)
 {
-	(void)state;
 	(void)memset(&world, 0, sizeof(world));
 	scenario_configure("ce w", "");
 	scenario_explore(&(struct exploration){
@@ -77,9 +75,8 @@ static void creation_survives_faults(void **state)
 	});
 }
 
-static void updates_one_instance_at_a_time(void **state)
+static void updates_one_instance_at_a_time(void **)
 {
-	(void)state;
 	scenario_options.invariant = replaces_one_at_a_time;
 	scenario_configure(ROLES, CHANGE_ALL);
 	scenario_expect(UP, 0, "the cluster is up");
@@ -90,11 +87,10 @@ static void updates_one_instance_at_a_time(void **state)
 	            strstr(scenario_output(), "192.0.2.1        etcd repl"));
 }
 
-static void drop_one_status_of_the_new_members(struct host *h, const char *what)
+static void drop_one_status_of_the_new_members(struct host *, const char *what)
 {
 	static bool dropped;
 
-	(void)h;
 	if (dropped || strcmp(what, "status") != 0 ||
 	    checks_count_with("etcd", CHANGED) < 3)
 		return;
@@ -102,18 +98,16 @@ static void drop_one_status_of_the_new_members(struct host *h, const char *what)
 	scenario_options.fail_at = "status";
 }
 
-static void waits_for_a_busy_member_after_its_restart(void **state)
+static void waits_for_a_busy_member_after_its_restart(void **)
 {
-	(void)state;
 	scenario_configure(ROLES, CHANGE_ALL);
 	scenario_options.before_call = drop_one_status_of_the_new_members;
 	scenario_expect(UP, 0, "the cluster is up");
 	scenario_assert(is_updated);
 }
 
-static void an_update_survives_faults(void **state)
+static void an_update_survives_faults(void **)
 {
-	(void)state;
 	scenario_options.invariant = checks_cluster_serves;
 	scenario_configure(ROLES, CHANGE_ALL);
 	scenario_explore(&(struct exploration){
@@ -122,9 +116,8 @@ static void an_update_survives_faults(void **state)
 	});
 }
 
-static void an_update_survives_faults_under_kubeadm(void **state)
+static void an_update_survives_faults_under_kubeadm(void **)
 {
-	(void)state;
 	use_kubeadm();
 	scenario_options.invariant = checks_cluster_serves;
 	scenario_configure(ROLES, "engine: kubeadm\n" CHANGE_ALL);
@@ -134,11 +127,10 @@ static void an_update_survives_faults_under_kubeadm(void **state)
 	});
 }
 
-static void restarts_the_components_for_new_certificates(void **state)
+static void restarts_the_components_for_new_certificates(void **)
 {
 	static struct world before;
 
-	(void)state;
 	before = world;
 	scenario_options.invariant = replaces_one_at_a_time;
 	scenario_expect("cert rotate --key-type ecdsa-p256", 0, "");
@@ -147,9 +139,8 @@ static void restarts_the_components_for_new_certificates(void **state)
 		                                 checks_control_plane[i]));
 }
 
-static void starts_what_has_stopped(void **state)
+static void starts_what_has_stopped(void **)
 {
-	(void)state;
 	for (int i = 0; i < 3; i++)
 		world_crash(&world.hosts[i], "etcd");
 	world_crash(&world.hosts[3], "kubelet");
@@ -168,9 +159,8 @@ static void forbid_second_deployment(struct host *h, const char *what)
 		world_violate("etcd is deployed twice on a host");
 }
 
-static void deploys_a_member_that_is_down_once(void **state)
+static void deploys_a_member_that_is_down_once(void **)
 {
-	(void)state;
 	world_crash(&world.hosts[2], "etcd");
 	scenario_options.before_call = forbid_second_deployment;
 	scenario_expect(UP, 0, "etcd starting");
@@ -181,11 +171,10 @@ static void deploys_a_member_that_is_down_once(void **state)
 
 static const char *stalled;             /* this component never gets healthy */
 
-static void stall_starting(struct host *h, const char *what)
+static void stall_starting(struct host *h, const char *)
 {
 	struct process *p = world_running(h, stalled);
 
-	(void)what;
 	if (p != NULL && p->healthy_at_ms > world_now_ms)
 		p->healthy_at_ms = INT64_MAX;
 }
@@ -223,15 +212,13 @@ static void expect_reverts(const char *engine)
 	}
 }
 
-static void reverts_a_container_that_fails(void **state)
+static void reverts_a_container_that_fails(void **)
 {
-	(void)state;
 	expect_reverts("");
 }
 
-static void reverts_a_kubeadm_component_that_fails(void **state)
+static void reverts_a_kubeadm_component_that_fails(void **)
 {
-	(void)state;
 	use_kubeadm();
 	expect_reverts("engine: kubeadm");
 }
@@ -255,25 +242,22 @@ static void expect_check_after_kill(const char *engine, const char *start)
 	assert_null(strstr(scenario_output(), "etcd replacing"));
 }
 
-static void checks_the_container_of_a_killed_run(void **state)
+static void checks_the_container_of_a_killed_run(void **)
 {
-	(void)state;
 	expect_check_after_kill("", "/etcd/start");
 	assert_null(checks_output_has("so the old one was restarted"));
 	assert_int_equal(checks_count_with("etcd", CHANGED), 0);
 	scenario_assert(checks_cluster_runs);
 }
 
-static void checks_the_static_pod_of_a_killed_run(void **state)
+static void checks_the_static_pod_of_a_killed_run(void **)
 {
-	(void)state;
 	use_kubeadm();
 	expect_check_after_kill("engine: kubeadm", "\"place\",\"etcd\"");
 }
 
-static void restarts_no_member_without_quorum_and_all_hosts(void **state)
+static void restarts_no_member_without_quorum_and_all_hosts(void **)
 {
-	(void)state;
 	checks_power_off(&world.hosts[2]);
 	world_crash(&world.hosts[1], "etcd");
 	world.hosts[1].troubles = ETCD_CRASHES;
@@ -282,9 +266,8 @@ static void restarts_no_member_without_quorum_and_all_hosts(void **state)
 	assert_int_equal(checks_count_with("etcd", CHANGED), 0);
 }
 
-static void a_full_disk_is_not_taken_for_damage(void **state)
+static void a_full_disk_is_not_taken_for_damage(void **)
 {
-	(void)state;
 	world.hosts[1].troubles = ETCD_CRASHES;
 	world_crash(&world.hosts[1], "etcd");
 	scenario_expect(UP, 1, "lifeboat member replace 192.0.2.2");
@@ -294,9 +277,8 @@ static void a_full_disk_is_not_taken_for_damage(void **state)
 	assert_non_null(checks_output_has("member replace"));
 }
 
-static void keeps_a_member_that_the_quorum_needs(void **state)
+static void keeps_a_member_that_the_quorum_needs(void **)
 {
-	(void)state;
 	checks_power_off(&world.hosts[2]);
 	scenario_options.invariant = checks_cluster_serves;
 	scenario_configure(ROLES, "services:\n" CHANGE("etcd"));
@@ -305,9 +287,8 @@ static void keeps_a_member_that_the_quorum_needs(void **state)
 }
 
 /* Two of four members are no majority. */
-static void counts_the_majority_of_an_even_cluster(void **state)
+static void counts_the_majority_of_an_even_cluster(void **)
 {
-	(void)state;
 	scenario_configure(ROLES " e", "");
 	scenario_expect(UP, 0, "the cluster is up");
 	checks_power_off(&world.hosts[4]);
@@ -317,9 +298,8 @@ static void counts_the_majority_of_an_even_cluster(void **state)
 }
 
 /* One of the two members that would remain is not a quorum. */
-static void removes_no_member_that_the_quorum_needs(void **state)
+static void removes_no_member_that_the_quorum_needs(void **)
 {
-	(void)state;
 	world_crash(&world.hosts[1], "etcd");
 	world.hosts[1].troubles = ETCD_CRASHES;
 	scenario_configure("ce ce c w", "");
@@ -328,9 +308,8 @@ static void removes_no_member_that_the_quorum_needs(void **state)
 }
 
 /* Two members always lose quorum during a restart, so it is allowed. */
-static void updates_a_cluster_of_two_members(void **state)
+static void updates_a_cluster_of_two_members(void **)
 {
-	(void)state;
 	scenario_configure("c ce ce w", "");
 	scenario_expect(UP, 0, "the cluster is up");
 	scenario_configure("c ce ce w", "services:\n" CHANGE("etcd"));
@@ -338,9 +317,8 @@ static void updates_a_cluster_of_two_members(void **state)
 	assert_int_equal(checks_count_with("etcd", CHANGED), 2);
 }
 
-static void stops_at_a_node_that_stays_unready(void **state)
+static void stops_at_a_node_that_stays_unready(void **)
 {
-	(void)state;
 	world.hosts[1].troubles = NODE_STAYS_UNREADY;
 	scenario_configure(ROLES, "services:\n" CHANGE("kubelet"));
 	scenario_expect(UP, 1, "node 'node2' is not ready");
@@ -360,9 +338,8 @@ static const char *limits_unavailable_nodes(void)
 	return cordoned > most_unavailable ? "too many nodes are cordoned" : 0;
 }
 
-static void respects_max_unavailable(void **state)
+static void respects_max_unavailable(void **)
 {
-	(void)state;
 	scenario_options.invariant = limits_unavailable_nodes;
 	most_unavailable = 1;
 	scenario_configure(ROLES, "services:\n" CHANGE("kubelet"));
@@ -381,9 +358,8 @@ static const char *drains_first(void)
 	       ? "the kubelet is stopped before the node is drained" : NULL;
 }
 
-static void drains_only_on_request_or_for_removal(void **state)
+static void drains_only_on_request_or_for_removal(void **)
 {
-	(void)state;
 	world.hosts[3].has_pod = true;
 	scenario_configure(ROLES, "services:\n" CHANGE("kubelet"));
 	scenario_expect(UP, 0, "the cluster is up");
@@ -401,9 +377,8 @@ static void drains_only_on_request_or_for_removal(void **state)
 	assert_null(world_running(&world.hosts[3], "kubelet"));
 }
 
-static void leaves_foreign_nodes_and_cordons_alone(void **state)
+static void leaves_foreign_nodes_and_cordons_alone(void **)
 {
-	(void)state;
 	world_put_object("/api/v1/nodes/node6", "{\"metadata\":{\"name\":"
 	                 "\"node6\",\"annotations\":{\"rke.cattle.io/"
 	                 "external-ip\":\"192.0.2.6\"}}}");
@@ -425,11 +400,10 @@ static const char *limits_control_plane_nodes(void)
 }
 
 /* A new runtime restarts the static pods, including etcd. */
-static void changes_the_runtime_of_one_member_at_a_time(void **state)
+static void changes_the_runtime_of_one_member_at_a_time(void **)
 {
 	static struct world migrated;
 
-	(void)state;
 	use_kubeadm();
 	scenario_configure(ROLES, "engine: kubeadm\n"
 	                   "kubeadm: {runtime: containerd}\n"
@@ -444,9 +418,8 @@ static void changes_the_runtime_of_one_member_at_a_time(void **state)
 	scenario_expect(UP, EXIT_REFUSED, "restart would cause quorum loss");
 }
 
-static void keeps_a_node_whose_pods_would_be_lost(void **state)
+static void keeps_a_node_whose_pods_would_be_lost(void **)
 {
-	(void)state;
 	world.hosts[0].has_pod = true;
 	world.hosts[0].troubles = POD_IS_UNMANAGED;
 	scenario_configure("- ce ce w", "");
@@ -455,20 +428,18 @@ static void keeps_a_node_whose_pods_would_be_lost(void **state)
 	assert_true(world.hosts[0].has_pod);
 }
 
-static void a_renamed_node_keeps_its_host(void **state)
+static void a_renamed_node_keeps_its_host(void **)
 {
-	(void)state;
 	checks_edit(&world.cluster_yml, "node4", "node5");
 	scenario_expect(UP, 0, "node4 leaving");
 	assert_null(world_object("/api/v1/nodes/node4"));
 	assert_non_null(world_running(&world.hosts[3], "kubelet"));
 }
 
-static void a_removed_host_of_another_cluster_is_not_cleaned(void **state)
+static void a_removed_host_of_another_cluster_is_not_cleaned(void **)
 {
 	struct host *h = &world.hosts[3];
 
-	(void)state;
 	world_file(h, SSL "kube-ca.pem")->data =
 		world_file(h, SSL "kube-proxy.pem")->data;
 	scenario_configure("ce ce ce", "");
@@ -476,11 +447,10 @@ static void a_removed_host_of_another_cluster_is_not_cleaned(void **state)
 	assert_non_null(world_running(h, "kubelet"));
 }
 
-static void an_outdated_state_does_not_replace_a_secrets_key(void **state)
+static void an_outdated_state_does_not_replace_a_secrets_key(void **)
 {
 	const char *outdated = world.state_file, *current;
 
-	(void)state;
 	scenario_configure(ROLES, "services: {kube-api: "
 	                   "{secrets_encryption_config: {enabled: true}}}\n");
 	scenario_expect(UP, 0, "the cluster is up");
@@ -494,10 +464,9 @@ static void an_outdated_state_does_not_replace_a_secrets_key(void **state)
 /* ---- hosts ---- */
 
 /* An upgrade needs the new image when the first API server is replaced. */
-static void pulls_the_image_of_the_load_balancer(void **state)
+static void pulls_the_image_of_the_load_balancer(void **)
 {
 #define BALANCER "load_balancer: {host: 192.0.2.1, port: 8443}\n"
-	(void)state;
 	scenario_configure("ce ce ce w", BALANCER);
 	scenario_expect(UP, 0, "lifeboat-balancer creating");
 	scenario_configure("ce ce ce w", BALANCER
@@ -509,35 +478,31 @@ static void pulls_the_image_of_the_load_balancer(void **state)
 }
 
 /* An interrupted removal leaves such a host, because the kubelet goes first. */
-static void remove_recognizes_a_host_without_a_kubelet(void **state)
+static void remove_recognizes_a_host_without_a_kubelet(void **)
 {
-	(void)state;
 	world.lock_quorum = 0;
-	*world_container(&world.hosts[0], "kubelet") = (struct process){ 0 };
+	*world_container(&world.hosts[0], "kubelet") = (struct process){};
 	scenario_expect("cluster remove --force", 0, "the cluster is removed");
 	assert_null(world_container(&world.hosts[0], "etcd"));
 }
 
-static void reports_an_unreachable_host(void **state)
+static void reports_an_unreachable_host(void **)
 {
-	(void)state;
 	world.hosts[3].troubles = UNREACHABLE;
 	scenario_expect_no_change(UP, 1, "1 of 4 hosts could not be reached");
 }
 
-static void reports_a_host_whose_programs_cannot_be_checked(void **state)
+static void reports_a_host_whose_programs_cannot_be_checked(void **)
 {
-	(void)state;
 	use_kubeadm();
 	scenario_options.fail_at = "\"programs\"";
 	scenario_expect_no_change(UP, EXIT_REFUSED, "failed the checks above");
 }
 
-static void removes_the_keys_of_a_lost_role(void **state)
+static void removes_the_keys_of_a_lost_role(void **)
 {
 	static const char key[] = SSL "kube-apiserver-key.pem";
 
-	(void)state;
 	assert_non_null(world_file(&world.hosts[2], key));
 	scenario_configure("ce ce ew w", "");
 	scenario_expect(UP, 0, "kube-apiserver removing");
@@ -546,13 +511,12 @@ static void removes_the_keys_of_a_lost_role(void **state)
 	assert_non_null(world_file(&world.hosts[2], SSL "kube-ca.pem"));
 }
 
-static void refuses_hosts_of_another_cluster(void **state)
+static void refuses_hosts_of_another_cluster(void **)
 {
 	struct host *h = &world.hosts[3];
 	struct file *ca = world_file(h, SSL "kube-ca.pem");
 	const char *own = ca->data;
 
-	(void)state;
 	ca->data = world_file(h, SSL "kube-proxy.pem")->data;
 	scenario_expect_no_change(UP, EXIT_REFUSED, "to another cluster");
 	scenario_expect_no_change("restore cluster ./sample.db", EXIT_REFUSED,
@@ -566,24 +530,21 @@ static void refuses_hosts_of_another_cluster(void **state)
 	scenario_expect_no_change(UP, EXIT_REFUSED, "is managed by kubeadm");
 }
 
-static void refuses_a_running_cluster_without_its_state(void **state)
+static void refuses_a_running_cluster_without_its_state(void **)
 {
-	(void)state;
 	world.state_file = NULL;
 	scenario_expect_no_change(UP, EXIT_REFUSED, "has no state file");
 }
 
-static void remove_refuses_components_of_an_unknown_owner(void **state)
+static void remove_refuses_components_of_an_unknown_owner(void **)
 {
-	(void)state;
 	world_file(&world.hosts[3], SSL "kube-ca.pem")->path = NULL;
 	scenario_expect_no_change("cluster remove --force", EXIT_REFUSED,
 	                          "an unknown cluster");
 }
 
-static void remove_deletes_components_data_and_keys(void **state)
+static void remove_deletes_components_data_and_keys(void **)
 {
-	(void)state;
 	world.lock_quorum = 0;          /* it releases the lock host by host */
 	(void)world_write_file(world.hosts,
 	                       (struct file){ .path = SNAPSHOT, .data = "" });

@@ -137,9 +137,8 @@ static void kill_restore_after(const char *call)
 
 /* ---- restoring ---- */
 
-static void a_restore_survives_faults(void **state)
+static void a_restore_survives_faults(void **)
 {
-	(void)state;
 	for (int i = 0; i < 3; i++)
 		world.hosts[i].stages_files = true;
 	scenario_explore(&(struct exploration){
@@ -151,9 +150,8 @@ static void a_restore_survives_faults(void **state)
 	});
 }
 
-static void a_rollback_survives_faults(void **state)
+static void a_rollback_survives_faults(void **)
 {
-	(void)state;
 	kill_restore_after("\"start\",\"kube-apiserver\"");
 	assert_true(world_write() != 0);
 	scenario_explore(&(struct exploration){
@@ -170,20 +168,18 @@ static void load_rbac(struct host *h, const char *what)
 		h->troubles |= API_LOADS_RBAC;
 }
 
-static void services_keep_their_pods(void **state)
+static void services_keep_their_pods(void **)
 {
-	(void)state;
 	scenario_options.invariant = checks_controllers_started_last;
 	scenario_options.before_call = load_rbac;
 	scenario_expect(RESTORE, 0, "the cluster is restored");
 	assert_non_null(checks_output_has("may be stale"));
 }
 
-static void a_rollback_restarts_the_api_servers(void **state)
+static void a_rollback_restarts_the_api_servers(void **)
 {
 	static struct world interrupted;
 
-	(void)state;
 	kill_restore_after("\"start\",\"kube-scheduler\"");
 	interrupted = world;
 	scenario_expect(ABORT, 0, "rolled back");
@@ -193,9 +189,8 @@ static void a_rollback_restarts_the_api_servers(void **state)
 	scenario_expect_no_change(ABORT, EXIT_MISSING, "no interrupted");
 }
 
-static void forbid_control_plane_at_swap(struct host *h, const char *what)
+static void forbid_control_plane_at_swap(struct host *, const char *what)
 {
-	(void)h;
 	for (int i = 1; checks_control_plane[i] != NULL; i++)
 		if (strstr(what, "\"back\"") != NULL &&
 		    world_count_healthy(checks_control_plane[i]) > 0)
@@ -203,20 +198,18 @@ static void forbid_control_plane_at_swap(struct host *h, const char *what)
 			              checks_control_plane[i]);
 }
 
-static void a_rollback_stops_the_control_plane_first(void **state)
+static void a_rollback_stops_the_control_plane_first(void **)
 {
-	(void)state;
 	kill_restore_after("\"start\",\"kube-scheduler\"");
 	scenario_options.before_call = forbid_control_plane_at_swap;
 	scenario_expect(ABORT, 0, "restart kubelet' on any nodes");
 	scenario_assert(is_rolled_back);
 }
 
-static void half_a_rollback_can_be_completed_or_reversed(void **state)
+static void half_a_rollback_can_be_completed_or_reversed(void **)
 {
 	static struct world interrupted;
 
-	(void)state;
 	kill_restore_after("\"start\",\"kube-scheduler\"");
 	assert_true(world_write() != 0);
 	scenario_options.fail_at = "\"back\"";
@@ -241,9 +234,8 @@ static void lose_the_worker(struct host *h, const char *what)
 	}
 }
 
-static void a_rollback_that_fails_on_a_worker_can_be_repeated(void **state)
+static void a_rollback_that_fails_on_a_worker_can_be_repeated(void **)
 {
-	(void)state;
 	kill_restore_after("\"forth\"");
 	scenario_options.before_call = lose_the_worker;
 	scenario_expect(ABORT, 1, "run the command again");
@@ -252,16 +244,14 @@ static void a_rollback_that_fails_on_a_worker_can_be_repeated(void **state)
 	scenario_assert(is_rolled_back);
 }
 
-static void crash_scheduler(struct host *h, const char *what)
+static void crash_scheduler(struct host *h, const char *)
 {
-	(void)what;
 	if (h->data.hash != SCENARIO_LIVE_HASH)
 		world_kubeadm(h, "kube-scheduler")->live.runs = false;
 }
 
-static void resumes_after_a_scheduler_did_not_start(void **state)
+static void resumes_after_a_scheduler_did_not_start(void **)
 {
-	(void)state;
 	scenario_options.before_call = crash_scheduler;
 	scenario_expect(RESTORE, 1, "kube-scheduler has not started");
 	assert_true(world_write() != 0);
@@ -271,20 +261,18 @@ static void resumes_after_a_scheduler_did_not_start(void **state)
 	assert_int_equal(world_served_writes(), world.writes);
 }
 
-static void a_rollback_without_quorum_puts_all_manifests_back(void **state)
+static void a_rollback_without_quorum_puts_all_manifests_back(void **)
 {
-	(void)state;
 	kill_restore_after("\"forth\"");
 	world.hosts[1].troubles = world.hosts[2].troubles = ETCD_CRASHES;
 	scenario_expect(ABORT, 0, "no quorum with the old data");
 	scenario_assert(is_configured_as_before);
 }
 
-static void a_rollback_does_not_wait_for_an_impossible_quorum(void **state)
+static void a_rollback_does_not_wait_for_an_impossible_quorum(void **)
 {
 	int64_t began_ms;
 
-	(void)state;
 	kill_restore_after("\"forth\"");
 	world.hosts[0].troubles = world.hosts[1].troubles = ETCD_CRASHES;
 	world.hosts[2].troubles = ETCD_AWAITS_QUORUM;
@@ -293,9 +281,8 @@ static void a_rollback_does_not_wait_for_an_impossible_quorum(void **state)
 	assert_true(world_now_ms - began_ms < wait_ms(WAIT_ETCD));
 }
 
-static void abort_starts_components_whose_restore_is_gone(void **state)
+static void abort_starts_components_whose_restore_is_gone(void **)
 {
-	(void)state;
 	kill_restore_after("\"stop\",\"etcd\"");
 	scenario_expect("restore cluster ./missing.db" SSH, EXIT_MISSING,
 	                "--abort' starts them");
@@ -303,11 +290,10 @@ static void abort_starts_components_whose_restore_is_gone(void **state)
 	scenario_assert(is_rolled_back);
 }
 
-static void lost_members_must_be_named_and_down(void **state)
+static void lost_members_must_be_named_and_down(void **)
 {
 #define ONE SAMPLE " --ssh 192.0.2.1"
 #define LOST " --lost etcd-node2,192.0.2.3"
-	(void)state;
 	scenario_expect_no_change(ONE, EXIT_REFUSED, "member 'etcd-node2'");
 	scenario_expect_no_change(ONE LOST, EXIT_REFUSED,
 	                          "accepts connections");
@@ -319,10 +305,9 @@ static void lost_members_must_be_named_and_down(void **state)
 	assert_int_equal(world_count_members(world_live_etcd()), 1);
 }
 
-static void an_earlier_state_needs_the_workers(void **state)
+static void an_earlier_state_needs_the_workers(void **)
 {
 #define CONTROL SAMPLE " --ssh 192.0.2.1,192.0.2.2,192.0.2.3"
-	(void)state;
 	scenario_expect(CONTROL " --dry-run", 0, "add them to --ssh");
 	scenario_expect(CONTROL, 0, "then recreate the Pods");
 	world = before;
@@ -330,11 +315,10 @@ static void an_earlier_state_needs_the_workers(void **state)
 	assert_non_null(checks_output_has("discarded values"));
 }
 
-static void a_host_lost_during_the_restore_stays_a_member(void **state)
+static void a_host_lost_during_the_restore_stays_a_member(void **)
 {
 	struct host third;
 
-	(void)state;
 	kill_restore_after("\"start\",\"kube-scheduler\"");
 	third = world.hosts[2];
 	checks_power_off(&world.hosts[2]);
@@ -345,9 +329,8 @@ static void a_host_lost_during_the_restore_stays_a_member(void **state)
 	scenario_assert(is_restored);
 }
 
-static void the_undo_command_names_the_same_hosts(void **state)
+static void the_undo_command_names_the_same_hosts(void **)
 {
-	(void)state;
 	checks_give_own_backups("6c1e28a/changes");
 	before = world;
 	checks_power_off(&world.hosts[1]);
@@ -358,11 +341,10 @@ static void the_undo_command_names_the_same_hosts(void **state)
 	                0, "restored to revision 32;");
 }
 
-static void refuses_components_that_could_not_start_again(void **state)
+static void refuses_components_that_could_not_start_again(void **)
 {
 	const int64_t now_ms = world_now_ms;
 
-	(void)state;
 	world.hosts[1].troubles = FORCES_NEW_CLUSTER;
 	scenario_expect_no_change(RESTORE, EXIT_REFUSED, "force-new-cluster");
 	world.hosts[1].troubles = USES_SWAP;
@@ -375,9 +357,8 @@ static void refuses_components_that_could_not_start_again(void **state)
 	scenario_expect(RESTORE, 0, "a worker may stay NotReady");
 }
 
-static void refuses_to_leave_an_api_server_running(void **state)
+static void refuses_to_leave_an_api_server_running(void **)
 {
-	(void)state;
 	world.hosts[1].troubles = API_USES_REMOTE_ETCD;
 	world.hosts[4].troubles = API_USES_REMOTE_ETCD;
 	scenario_expect_no_change(RESTORE, EXIT_REFUSED,
@@ -385,10 +366,9 @@ static void refuses_to_leave_an_api_server_running(void **state)
 	scenario_expect(RESTORE " --lost 192.0.2.5", 0, "is restored");
 }
 
-static void every_api_server_needs_the_key_for_secrets(void **state)
+static void every_api_server_needs_the_key_for_secrets(void **)
 {
 #define SECRET "restore cluster ./secret.db --other-cluster" SSH
-	(void)state;
 	scenario_write_secret();
 	world.hosts[0].encryption = SCENARIO_KEYS("M");
 	world.hosts[1].encryption = SCENARIO_KEYS("M");
@@ -405,25 +385,22 @@ static void every_api_server_needs_the_key_for_secrets(void **state)
 	scenario_expect(SECRET, 0, "is restored");
 }
 
-static void refuses_the_snapshot_of_another_cluster(void **state)
+static void refuses_the_snapshot_of_another_cluster(void **)
 {
-	(void)state;
 	scenario_expect_no_change("restore cluster ./sample.db" SSH,
 	                          EXIT_REFUSED, "belongs to another cluster");
 }
 
-static void refuses_a_point_in_time_of_another_cluster(void **state)
+static void refuses_a_point_in_time_of_another_cluster(void **)
 {
-	(void)state;
 	scenario_give_snapshots(&world.hosts[0], scenario_source(
 		"tests/data/released/6c1e28a/changes"));
 	scenario_expect_no_change("restore cluster --revision 20" SSH,
 	                          EXIT_REFUSED, "belongs to another cluster");
 }
 
-static void refuses_contradicting_options(void **state)
+static void refuses_contradicting_options(void **)
 {
-	(void)state;
 	scenario_expect_no_change(RESTORE " --cluster x.yml", 2,
 	                          "cannot be combined with --cluster");
 	scenario_expect_no_change(REPLACE " --endpoints https://a:1", 2,
@@ -442,9 +419,8 @@ static const char *keeps_quorum_and_old_data(void)
 	return problem != NULL ? problem : checks_cluster_serves();
 }
 
-static void a_replacement_survives_faults(void **state)
+static void a_replacement_survives_faults(void **)
 {
-	(void)state;
 	scenario_options.invariant = keeps_quorum_and_old_data;
 	scenario_explore(&(struct exploration){
 		.command = REPLACE, .succeeded = is_replaced,
@@ -452,9 +428,8 @@ static void a_replacement_survives_faults(void **state)
 	});
 }
 
-static void a_replacement_without_quorum_suggests_doctor(void **state)
+static void a_replacement_without_quorum_suggests_doctor(void **)
 {
-	(void)state;
 	world_crash(&world.hosts[1], "etcd");
 	world_crash(&world.hosts[2], "etcd");
 	scenario_expect_no_change(REPLACE, EXIT_REFUSED,
@@ -463,9 +438,8 @@ static void a_replacement_without_quorum_suggests_doctor(void **state)
 
 #define TEST(name) cmocka_unit_test_setup(name, reset)
 
-static void an_omitted_target_is_not_a_file_named_latest(void **state)
+static void an_omitted_target_is_not_a_file_named_latest(void **)
 {
-	(void)state;
 	assert_int_equal(system("cp sample.db latest"), 0);
 	scenario_expect_no_change("restore cluster --other-cluster" SSH,
 	                          EXIT_MISSING, "no verified snapshot");

@@ -77,9 +77,8 @@ static int set_up(void **state)
 
 /* ---- the default image ---- */
 
-static void etcd_follows_kubeadm_through_the_required_patches(void **state)
+static void etcd_follows_kubeadm_through_the_required_patches(void **)
 {
-	(void)state;
 	expect_etcd(516);
 	assert_null(strstr(world.state_file, "etcdTag"));
 	scenario_options.invariant = members_are_compatible;
@@ -101,9 +100,8 @@ static const char *runs_etcd_3_6(void)
 	return checks_cluster_runs();
 }
 
-static void an_etcd_upgrade_survives_faults(void **state)
+static void an_etcd_upgrade_survives_faults(void **)
 {
-	(void)state;
 	configure(35, "");
 	scenario_options.invariant = members_are_compatible;
 	scenario_explore(&(struct exploration){
@@ -113,9 +111,8 @@ static void an_etcd_upgrade_survives_faults(void **state)
 }
 
 /* The host still has the manifest from before the first of two upgrades. */
-static void a_failed_request_does_not_bring_back_an_older_etcd(void **state)
+static void a_failed_request_does_not_bring_back_an_older_etcd(void **)
 {
-	(void)state;
 	upgrade(34, ETCD("3.5.32"));
 	configure(35, "");
 	scenario_options.fail_at = "\"place\",\"etcd\"";
@@ -124,9 +121,8 @@ static void a_failed_request_does_not_bring_back_an_older_etcd(void **state)
 }
 
 /* Its API servers are stopped while the only member is replaced. */
-static void a_single_member_is_upgraded(void **state)
+static void a_single_member_is_upgraded(void **)
 {
-	(void)state;
 	roles = "ce c ce w";
 	upgrade(34, "");
 	roles = "ce c c w";
@@ -138,9 +134,8 @@ static void a_single_member_is_upgraded(void **state)
 }
 
 /* Earlier releases of Lifeboat ran RKE's etcd with Kubernetes 1.35. */
-static void an_existing_cluster_keeps_its_etcd(void **state)
+static void an_existing_cluster_keeps_its_etcd(void **)
 {
-	(void)state;
 	upgrade(35, "system_images: "
 	        "{etcd: 'rancher/mirrored-coreos-etcd:v3.5.16'}\n");
 	checks_edit(&world.state_file, "\"custom\"", "\"\"");
@@ -157,17 +152,15 @@ static void an_existing_cluster_keeps_its_etcd(void **state)
 	expect_etcd(608);
 }
 
-static void removing_a_named_image_selects_the_default(void **state)
+static void removing_a_named_image_selects_the_default(void **)
 {
-	(void)state;
 	upgrade(35, ETCD("3.5.32"));
 	upgrade(35, "");
 	expect_etcd(606);
 }
 
-static void the_default_is_never_an_older_patch_release(void **state)
+static void the_default_is_never_an_older_patch_release(void **)
 {
-	(void)state;
 	upgrade(34, ETCD("3.5.33"));
 	upgrade(35, ETCD("3.6.11"));
 	upgrade(35, "");
@@ -179,9 +172,8 @@ static void the_default_is_never_an_older_patch_release(void **state)
 
 /* ---- other commands ---- */
 
-static void a_replaced_member_gets_the_running_version(void **state)
+static void a_replaced_member_gets_the_running_version(void **)
 {
-	(void)state;
 	configure(35, "");
 	scenario_expect("member replace node1", 0, "use the running image");
 	expect_etcd(516);
@@ -194,9 +186,8 @@ static void a_replaced_member_gets_the_running_version(void **state)
 	expect_etcd(606);
 }
 
-static void a_restore_gives_new_hosts_the_running_version(void **state)
+static void a_restore_gives_new_hosts_the_running_version(void **)
 {
-	(void)state;
 	world.hosts[0] = (struct host){ .roles = world.hosts[0].roles };
 	configure(35, "");
 	scenario_expect("restore cluster ./sample.db", 0, "is restored");
@@ -207,9 +198,8 @@ static void a_restore_gives_new_hosts_the_running_version(void **state)
 
 /* ---- refusals ---- */
 
-static void unsupported_etcd_steps_are_refused(void **state)
+static void unsupported_etcd_steps_are_refused(void **)
 {
-	(void)state;
 	configure(34, ETCD("3.6.14"));
 	scenario_expect_no_change(UP, EXIT_REFUSED, "upgraded to 3.5.32");
 	configure(34, ETCD("3.7.1"));
@@ -228,9 +218,8 @@ static void unsupported_etcd_steps_are_refused(void **state)
 	scenario_expect_no_change(UP, EXIT_REFUSED, "cannot downgrade etcd");
 }
 
-static void settings_that_stop_etcd_are_refused(void **state)
+static void settings_that_stop_etcd_are_refused(void **)
 {
-	(void)state;
 	configure(35, "services: {etcd: {extra_args: {enable-v2: true}}}\n");
 	scenario_expect_no_change(UP, EXIT_USAGE, "'enable-v2'");
 	upgrade(35, ETCD("3.5.16"));
@@ -242,9 +231,8 @@ static void settings_that_stop_etcd_are_refused(void **state)
 	scenario_expect("cluster check", 0, "without 'experimental-'");
 }
 
-static void hosts_need_cgroup_v2_and_containerd_2(void **state)
+static void hosts_need_cgroup_v2_and_containerd_2(void **)
 {
-	(void)state;
 	world.hosts[3].platform = "\"cgroup1\":true,\"containerd\":\"1.7.28\",";
 	upgrade(34, "");
 	configure(35, "");
@@ -269,9 +257,8 @@ static bool proxy_stalls(int observed, int updated, int ready)
 	return strstr(scenario_output(), "the rollout has stalled") != NULL;
 }
 
-static void an_upgrade_waits_for_kube_proxy(void **state)
+static void an_upgrade_waits_for_kube_proxy(void **)
 {
-	(void)state;
 	assert_false(proxy_stalls(2, 4, 4));
 	assert_true(proxy_stalls(1, 4, 4));
 	assert_true(proxy_stalls(2, 3, 4));
@@ -280,12 +267,11 @@ static void an_upgrade_waits_for_kube_proxy(void **state)
 	assert_null(strstr(scenario_output(), "kube-proxy"));
 }
 
-static void a_pause_image_outside_the_registry_is_named(void **state)
+static void a_pause_image_outside_the_registry_is_named(void **)
 {
 #define CONTAINERD "kubeadm: {runtime: containerd}\n"
 #define REGISTRY CONTAINERD \
 	"private_registries: [{url: own.example, is_default: true}]\n"
-	(void)state;
 	world.hosts[3].pause = "registry.k8s.io/pause:3.10";
 	upgrade(34, REGISTRY);
 	assert_null(strstr(scenario_output(), "no pod starts"));

@@ -79,11 +79,10 @@ static const struct cli_table tables[] = {
 	{ .key = NULL },
 };
 
-static inline int find_file(struct cli *cli, struct err *e)
+static inline int find_file(struct cli *cli, struct err *)
 {
 	const char *usual = cli->program->config_file;
 
-	(void)e;
 	cli->file = cli_typed(cli, "config");
 	if (cli->file == NULL && usual != NULL && access(usual, F_OK) == 0)
 		cli->file = usual;
@@ -106,11 +105,10 @@ static const struct cli_opt list_opts[] = {
 	{ .name = NULL },
 };
 
-static inline int run(struct cli *cli, struct err *e)
+static inline int run(struct cli *cli, struct err *)
 {
 	const struct sample *s = cli->options;
 
-	(void)e;
 	return s->dry_run ? 40 + cli->n_args : 0;
 }
 
@@ -143,9 +141,8 @@ static struct cli_program program = {
 
 static char dir[64], file[96];
 
-static inline int set_up(void **state)
+static inline int set_up(void **)
 {
-	(void)state;
 	tempname(dir, sizeof(dir), "cli");
 	program.config_file = NULL;
 	if (mkdtemp(dir) == NULL)
@@ -154,11 +151,10 @@ static inline int set_up(void **state)
 	return 0;
 }
 
-static inline int tear_down(void **state)
+static inline int tear_down(void **)
 {
 	char cmd[96];
 
-	(void)state;
 	(void)snprintf(cmd, sizeof(cmd), "rm -rf %s", dir);
 	return system(cmd);
 }

@@ -9,18 +9,16 @@
 static char tempdir[64];
 
 /* These two functions are cmocka fixtures. */
-static inline int tempdir_make(void **state)
+static inline int tempdir_make(void **)
 {
-	(void)state;
 	tempname(tempdir, sizeof(tempdir), "unit");
 	return mkdtemp(tempdir) == NULL ? -1 : 0;
 }
 
-static inline int tempdir_remove(void **state)
+static inline int tempdir_remove(void **)
 {
 	char cmd[128];
 
-	(void)state;
 	(void)snprintf(cmd, sizeof(cmd), "rm -rf %s", tempdir);
 	return system(cmd);
 }

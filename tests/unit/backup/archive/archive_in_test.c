@@ -133,7 +133,7 @@ static const char *why(const char *name)
 	return scan(name, NULL);
 }
 
-static void reads_every_file_type(void **state)
+static void reads_every_file_type(void **)
 {
 	static const struct {
 		const char *name, *roles;
@@ -146,7 +146,6 @@ static void reads_every_file_type(void **state)
 	};
 	enum file_type form = FILE_TYPE_DB;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(files); i++) {
 		assert_string_equal(scan(files[i].name, &form), files[i].roles);
 		assert_int_equal(form, files[i].form);
@@ -160,9 +159,8 @@ static void reads_every_file_type(void **state)
 	assert_string_equal(file_type_text(FILE_TYPE_RKE_ZIP), "an RKE zip");
 }
 
-static void foreign_files_are_rejected(void **state)
+static void foreign_files_are_rejected(void **)
 {
-	(void)state;
 	put_file("junk", "hello, world", 12);
 	put_file("empty", "", 0);
 	assert_string_equal(why("junk"), "not-understood: not a snapshot: "
@@ -180,7 +178,7 @@ static void foreign_files_are_rejected(void **state)
 }
 
 /* A database packed by other tools is detected by content, not by name. */
-static void any_ordinary_packing_is_read(void **state)
+static void any_ordinary_packing_is_read(void **)
 {
 	static const struct {
 		const char *command, *roles;
@@ -199,7 +197,6 @@ static void any_ordinary_packing_is_read(void **state)
 	};
 	enum file_type form = FILE_TYPE_UNKNOWN;
 
-	(void)state;
 	assert_int_equal(sh("mkdir p && cp db p/etcd-snapshot-node1-1766005200 "
 	                    "&& echo a > p/._x && ln -s x p/latest"), 0);
 	for (size_t i = 0; i < COUNT(packed); i++) {
@@ -216,9 +213,8 @@ static void any_ordinary_packing_is_read(void **state)
 	}
 }
 
-static void other_files_get_no_role(void **state)
+static void other_files_get_no_role(void **)
 {
-	(void)state;
 	assert_int_equal(sh("mkdir backup && cp db backup/b && : >backup/c && "
 	                    "echo sum >backup/a && "
 	                    "echo '[{}]' >backup/manifest.json && "
@@ -228,7 +224,7 @@ static void other_files_get_no_role(void **state)
 	assert_string_equal(why("mixed.tar"), "OODO");
 }
 
-static void truncation_is_damage(void **state)
+static void truncation_is_damage(void **)
 {
 	struct stat st;
 	struct err e = ERR_INIT;
@@ -236,7 +232,6 @@ static void truncation_is_damage(void **state)
 	bool early = false;
 	int fd;
 
-	(void)state;
 	assert_int_equal(stat(path("a.tar.zst"), &st), 0);
 	/* Truncate anywhere except within the index, which is optional. */
 	for (off_t at = 4; at < st.st_size - 72; at += at < 4000 ? 37 : 1009) {
@@ -271,12 +266,11 @@ static void truncation_is_damage(void **state)
 	                    "damaged: invalid or truncated zip file", 29);
 }
 
-static void flipped_bytes_are_damaged(void **state)
+static void flipped_bytes_are_damaged(void **)
 {
 	struct stat st;
 	static const char *const files[] = { "a.tar.zst", "s1.zip" };
 
-	(void)state;
 	for (size_t i = 0; i < 2; i++) {
 		assert_int_equal(stat(path(files[i]), &st), 0);
 		for (long at = 600; at < st.st_size - 400; at += 7919) {
@@ -289,9 +283,8 @@ static void flipped_bytes_are_damaged(void **state)
 	}
 }
 
-static void hostile_members_are_refused(void **state)
+static void hostile_members_are_refused(void **)
 {
-	(void)state;
 	assert_int_equal(sh("mkdir -p h && cd h && cp ../db db && "
 	                    "ln -s /etc/passwd cluster.yml && "
 	                    "tar -cf ../link.tar db cluster.yml && "
@@ -340,9 +333,8 @@ static void python_zip(const char *name, const char *members)
 	                    "b'x' * 99)\nz.close()\"", name, members), 0);
 }
 
-static void zip_names_are_rkes_or_harmless(void **state)
+static void zip_names_are_rkes_or_harmless(void **)
 {
-	(void)state;
 	python_zip("e.zip", "'/etc/kubernetes/a.rkestate', 'note'");
 	assert_string_equal(why("e.zip"), "SO");
 	python_zip("p.zip", "'/etc/passwd', '/backup/../x', '/backup/..'");
@@ -358,7 +350,7 @@ static void zip_names_are_rkes_or_harmless(void **state)
 	                    "refused: archive entry 'readme' is encrypted");
 }
 
-static void members_get_their_roles(void **state)
+static void members_get_their_roles(void **)
 {
 	static const struct {
 		const char *name;
@@ -383,19 +375,17 @@ static void members_get_their_roles(void **state)
 		{ "..db", false, TAR_ENTRY_OTHER },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(m); i++)
 		if (archive_in_role(m[i].name, m[i].zip) != m[i].role)
 			fail_msg("'%s' is no %d", m[i].name, (int)m[i].role);
 }
 
-static void manifest_without_an_index(void **state)
+static void manifest_without_an_index(void **)
 {
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
 	int fd;
 
-	(void)state;
 	fd = open(path("c.tar.zst"), O_RDONLY | O_CLOEXEC);
 	assert_int_equal(archive_in_manifest_fast(fd, &b, &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);

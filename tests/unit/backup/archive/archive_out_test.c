@@ -125,13 +125,12 @@ static size_t allocated_bytes(void)
 	return m.uordblks + m.hblkhd;
 }
 
-static void stock_tools_read_it(void **state)
+static void stock_tools_read_it(void **)
 {
 	static const struct { int level; unsigned workers; } ways[] = {
 		{ -5, 0 }, { 1, 0 }, { 1, 1 }, { 6, 1 }, { 19, 0 },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(ways); i++) {
 		struct atomic_file st = ATOMIC_FILE_INIT;
 		struct snapshot_writer *s = NULL;
@@ -149,16 +148,15 @@ static void stock_tools_read_it(void **state)
 	}
 }
 
-static void index_locates_the_manifest(void **state)
+static void index_locates_the_manifest(void **)
 {
 	struct atomic_file st = ATOMIC_FILE_INIT;
 	struct snapshot_writer *s = NULL;
 	struct err e = ERR_INIT;
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 	struct archive_index t;
-	char junk[4096] = { 0 };
+	char junk[4096] = {};
 
-	(void)state;
 	build(&st, &s, "t.tar.zst", 1, 0);
 	assert_int_equal(archive_index_read(st.fd, st.size, &t, &e), 0);
 	assert_int_equal(t.offset + t.length + ARCHIVE_INDEX_LEN, st.size);
@@ -182,13 +180,12 @@ static void index_locates_the_manifest(void **state)
 	atomic_file_close(&st);
 }
 
-static void readback_sees_a_changed_byte(void **state)
+static void readback_sees_a_changed_byte(void **)
 {
 	struct atomic_file st = ATOMIC_FILE_INIT;
 	struct snapshot_writer *s = NULL;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	build(&st, &s, "r.tar.zst", 1, 1);
 	assert_int_equal(pwrite(st.fd, "\x55\x66", 2, 5000), 2);
 	assert_int_equal(snapshot_writer_readback(s, &e), -1);
@@ -202,7 +199,7 @@ static void readback_sees_a_changed_byte(void **state)
 	atomic_file_close(&st);
 }
 
-static void sizes_are_enforced(void **state)
+static void sizes_are_enforced(void **)
 {
 	struct atomic_file st = ATOMIC_FILE_INIT;
 	struct snapshot_writer *s = NULL;
@@ -210,7 +207,6 @@ static void sizes_are_enforced(void **state)
 	struct tar_entry p = {
 		.role = TAR_ENTRY_DATABASE, .size = 10, .mode = 0600};
 
-	(void)state;
 	assert_int_equal(atomic_file_open(&st, tempdir, "s", 0600, &e), 0);
 	assert_int_equal(archive_out_new(&s, &st, 20, 0, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
@@ -232,7 +228,7 @@ static void sizes_are_enforced(void **state)
 	atomic_file_close(&st);
 }
 
-static void large_sizes_get_a_pax_header(void **state)
+static void large_sizes_get_a_pax_header(void **)
 {
 	struct atomic_file st = ATOMIC_FILE_INIT;
 	struct snapshot_writer *s = NULL;
@@ -242,7 +238,6 @@ static void large_sizes_get_a_pax_header(void **state)
 	struct archive_in *a;
 	const struct tar_entry *q;
 
-	(void)state;
 	assert_int_equal(atomic_file_open(&st, tempdir, "p", 0600, &e), 0);
 	assert_int_equal(archive_out_new(&s, &st, 1, 0, &e), 0);
 	assert_int_equal(snapshot_writer_begin(s, &p, &e), 0);
@@ -257,13 +252,12 @@ static void large_sizes_get_a_pax_header(void **state)
 	atomic_file_close(&st);
 }
 
-static void rke_zip_has_rkes_names(void **state)
+static void rke_zip_has_rkes_names(void **)
 {
 	struct atomic_file st = ATOMIC_FILE_INIT;
 	struct snapshot_writer *s = NULL;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(atomic_file_open(&st, tempdir, "n1.zip", 0600, &e), 0);
 	assert_int_equal(rkezip_out_new(&s, &st, "a/b", &e), -1);
 	assert_string_equal(ERR_TEXT(&e), "invalid snapshot name 'a/b'");
@@ -284,12 +278,11 @@ static void rke_zip_has_rkes_names(void **state)
 	assert_int_equal(sh("test $(stat -c %%a n1.zip) = 600"), 0);
 }
 
-static void an_abandoned_sink_adds_nothing(void **state)
+static void an_abandoned_sink_adds_nothing(void **)
 {
 	struct tar_entry p = {
 		.role = TAR_ENTRY_DATABASE, .size = DB, .mode = 0600};
 
-	(void)state;
 	for (int zip = 0; zip < 2; zip++) {
 		struct atomic_file st = ATOMIC_FILE_INIT;
 		struct snapshot_writer *s = NULL;
@@ -309,7 +302,7 @@ static void an_abandoned_sink_adds_nothing(void **state)
 	}
 }
 
-static void a_full_disk_is_reported(void **state)
+static void a_full_disk_is_reported(void **)
 {
 	struct atomic_file st = ATOMIC_FILE_INIT;
 	struct snapshot_writer *s = NULL;
@@ -317,7 +310,6 @@ static void a_full_disk_is_reported(void **state)
 	struct tar_entry p = {
 		.role = TAR_ENTRY_DATABASE, .size = DB, .mode = 0600};
 
-	(void)state;
 	for (int zip = 0; zip < 2; zip++) {
 		int rc;
 

@@ -51,13 +51,12 @@ static void fill(struct manifest *m)
 	m->hash = 4012345678;
 }
 
-static void survives_a_round_trip(void **state)
+static void survives_a_round_trip(void **)
 {
 	struct manifest m = MANIFEST_INIT, n = MANIFEST_INIT;
 	struct buf a = BUF_INIT(BUF_MAX_TEXT), b = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	fill(&m);
 	assert_int_equal(manifest_print(&m, &a, &e), 0);
 	assert_int_equal(manifest_parse(&n, a.data, a.len, &e), 0);
@@ -97,7 +96,7 @@ static void survives_a_round_trip(void **state)
 #define DATA "\"database\": {\"revision\": 1, \"imageSize\": 2, " \
              "\"statusHash\": \"0000000a\"}"
 
-static void damage_is_named(void **state)
+static void damage_is_named(void **)
 {
 	static const struct { const char *text, *error; } bad[] = {
 		{ "",
@@ -132,7 +131,6 @@ static void damage_is_named(void **state)
 		  "1 column 134: duplicate object key" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		struct manifest m = MANIFEST_INIT;
 		struct err e = ERR_INIT;
@@ -147,27 +145,25 @@ static void damage_is_named(void **state)
 	}
 }
 
-static void unknown_fields_are_ignored(void **state)
+static void unknown_fields_are_ignored(void **)
 {
 	struct manifest m = MANIFEST_INIT;
 	struct err e = ERR_INIT;
 	static const char text[] = HEAD DATA ", \"colour\": {\"a\": [1.5]}}";
 
-	(void)state;
 	assert_int_equal(manifest_parse(&m, text, strlen(text), &e), 0);
 	assert_int_equal(m.verdict, VERDICT_UNPROVEN);
 	assert_int_equal(m.cluster_id, 10);
 	manifest_clear(&m);
 }
 
-static void overflow_is_reported(void **state)
+static void overflow_is_reported(void **)
 {
 	struct manifest m = MANIFEST_INIT;
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
 	static char text[100000];
 
-	(void)state;
 	for (int i = 0; i <= MANIFEST_WARNINGS; i++)
 		manifest_warn(&m, "w%d", i);
 	assert_int_equal(manifest_print(&m, &b, &e), -1);

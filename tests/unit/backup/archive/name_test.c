@@ -8,12 +8,11 @@
 
 #include "backup/archive/name.h"
 
-static void names_have_time_node_and_revision(void **state)
+static void names_have_time_node_and_revision(void **)
 {
 	char a[NAME_MAX_LEN + 1], b[NAME_MAX_LEN + 1];
 	struct name n;
 
-	(void)state;
 	name_make(a, 1795410367, "etcd/a b", 12345);
 	assert_string_equal(a, "20261123T050607Z-etcd-a-b-r000000012345");
 	assert_true(name_parse("20261123T050607Z-etcd-a-b-r000000012345"
@@ -36,7 +35,7 @@ static void names_have_time_node_and_revision(void **state)
 	assert_int_equal(n.revision, INT64_MAX);
 }
 
-static void parses_rke_names(void **state)
+static void parses_rke_names(void **)
 {
 	static const struct { const char *text; int64_t time; } good[] = {
 		{ "2021-03-05T12:00:00Z_etcd", 1614945600 },
@@ -46,7 +45,6 @@ static void parses_rke_names(void **state)
 	};
 	struct name n;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(good); i++) {
 		assert_true(name_parse(good[i].text, &n));
 		assert_int_equal(n.form, NAME_RKE);
@@ -54,7 +52,7 @@ static void parses_rke_names(void **state)
 	}
 }
 
-static void parses_other_tools_names(void **state)
+static void parses_other_tools_names(void **)
 {
 	static const char *const good[] = {
 		"c-m5xq7-rl-9kz4d_2021-03-05T12:00:00Z",
@@ -64,7 +62,6 @@ static void parses_other_tools_names(void **state)
 	};
 	struct name n;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(good); i++) {
 		assert_true(name_parse(good[i], &n));
 		assert_int_equal(n.form, NAME_OTHER);
@@ -74,7 +71,7 @@ static void parses_other_tools_names(void **state)
 	}
 }
 
-static void rejects_names_without_a_time(void **state)
+static void rejects_names_without_a_time(void **)
 {
 	static const char *const bad[] = {
 		"", "x", ".tar.zst", "20261123T050607Z", "20261123T050607Z-",
@@ -93,18 +90,16 @@ static void rejects_names_without_a_time(void **state)
 	};
 	struct name n = { .time = 7 };
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++)
 		if (name_parse(bad[i], &n))
 			fail_msg("'%s' was taken", bad[i]);
 	assert_int_equal(n.time, 7);
 }
 
-static void parses_change_log_names(void **state)
+static void parses_change_log_names(void **)
 {
 	struct name n = { .time = 7 };
 
-	(void)state;
 	assert_true(name_parse_changelog("20261123T050607Z-etcd-a-r000000012345"
 	                                 ".changes", &n));
 	assert_int_equal(n.revision, 12345);
@@ -119,9 +114,8 @@ static void parses_change_log_names(void **state)
 	assert_int_equal(n.time, 7);
 }
 
-static void detects_user_given_names(void **state)
+static void detects_user_given_names(void **)
 {
-	(void)state;
 	assert_false(name_is_given("20261123T050607Z-n-r000000012345.tar.zst"));
 	assert_false(name_is_given("20261123T050607Z-n-r000000012345.tar.zst"
 	                           ".age"));
@@ -132,7 +126,7 @@ static void detects_user_given_names(void **state)
 	assert_true(name_is_given("20261123T050607Z.tar.zst"));
 }
 
-static void users_names_are_checked(void **state)
+static void users_names_are_checked(void **)
 {
 	static const struct { const char *text, *result; } t[] = {
 		{ "before-upgrade", "before-upgrade" },
@@ -154,7 +148,6 @@ static void users_names_are_checked(void **state)
 	char out[NAME_MAX_LEN + 1], longer[NAME_MAX_LEN + 2];
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_int_equal(name_check(t[i].text, out, &e), 0);
 		assert_string_equal(out, t[i].result);

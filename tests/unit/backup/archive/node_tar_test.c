@@ -34,7 +34,7 @@ static int parse(const char *arguments)
 	return rc;
 }
 
-static void unsafe_entries_are_refused(void **state)
+static void unsafe_entries_are_refused(void **)
 {
 	static const char *const cases[][2] = {
 		{ "ssl/../ssl/key", "invalid path" },
@@ -45,7 +45,6 @@ static void unsafe_entries_are_refused(void **state)
 		{ "pki/key pki", "entries below it" }, { "big", "1 MiB" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_int_equal(parse(cases[i][0]), -1);
 		assert_non_null(strstr(ERR_TEXT(&e), cases[i][1]));
@@ -53,20 +52,18 @@ static void unsafe_entries_are_refused(void **state)
 	}
 }
 
-static void a_directory_may_be_repeated(void **state)
+static void a_directory_may_be_repeated(void **)
 {
-	(void)state;
 	assert_int_equal(parse("ssl ssl/key ssl"), 0);
 	assert_int_equal(t.count, 2);
 }
 
-static void edits_follow_links_and_survive_writing(void **state)
+static void edits_follow_links_and_survive_writing(void **)
 {
 	struct node_tar copy = NODE_TAR_INIT;
 	struct memtar out = MEMTAR_INIT;
 	const struct node_tar_file *f;
 
-	(void)state;
 	assert_int_equal(parse("ssl ssl/key pki key loop"), 0);
 	assert_null(node_tar_find(&t, "/loop"));
 	assert_int_equal(node_tar_put(&t, "/pki", 0600, "", 0, &e), -1);

@@ -52,11 +52,10 @@ static int take(struct read_ahead *a, const struct maker *m,
 	}
 }
 
-static void returns_blocks_in_order(void **state)
+static void returns_blocks_in_order(void **)
 {
 	static const unsigned counts[] = { 0, 1, 3, 4, 5, 100 };
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(counts); i++) {
 		struct maker m = { .blocks = counts[i],
 			           .len = READ_AHEAD_BLOCK };
@@ -77,11 +76,10 @@ static void returns_blocks_in_order(void **state)
 	}
 }
 
-static void an_error_follows_earlier_blocks(void **state)
+static void an_error_follows_earlier_blocks(void **)
 {
 	static const unsigned counts[] = { 0, 1, 4, 9 };
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(counts); i++) {
 		struct maker m = { .blocks = counts[i], .fails = true,
 		                   .len = 1000 };
@@ -109,9 +107,8 @@ static void an_error_follows_earlier_blocks(void **state)
 	}
 }
 
-static void can_be_freed_at_any_point(void **state)
+static void can_be_freed_at_any_point(void **)
 {
-	(void)state;
 	for (unsigned taken = 0; taken < 12; taken++) {
 		struct maker m = { .blocks = 1000, .len = 5000 };
 		struct read_ahead *a = NULL;
@@ -132,7 +129,7 @@ static void can_be_freed_at_any_point(void **state)
 
 /* Hash each block whole, in many pieces, in part with other bytes, or not at
  * all. The second digest of the same bytes also slows the consumer down. */
-static void hashes_in_order(void **state)
+static void hashes_in_order(void **)
 {
 	struct maker m = { .blocks = 400, .len = 64000 };
 	struct digest shared = DIGEST_INIT, direct = DIGEST_INIT;
@@ -142,7 +139,6 @@ static void hashes_in_order(void **state)
 	const void *data;
 	size_t len;
 
-	(void)state;
 	assert_int_equal(digest_init(&shared, &e), 0);
 	assert_int_equal(digest_init(&direct, &e), 0);
 	assert_int_equal(read_ahead_new(&a, make, &m, &e), 0);

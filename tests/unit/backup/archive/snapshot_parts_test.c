@@ -96,9 +96,8 @@ static enum err_kind read_with(const char *identity)
 	return ERR_NONE;
 }
 
-static void only_damage_to_the_files_matters(void **state)
+static void only_damage_to_the_files_matters(void **)
 {
-	(void)state;
 	for (unsigned how = 0; how <= ENCRYPTED; how++) {
 		write_snapshot(how);
 		sh("dd if=/dev/zero of=s bs=1k seek=64 count=800 conv=notrunc");
@@ -110,9 +109,8 @@ static void only_damage_to_the_files_matters(void **state)
 	}
 }
 
-static void a_key_problem_differs_from_no_files(void **state)
+static void a_key_problem_differs_from_no_files(void **)
 {
-	(void)state;
 	write_snapshot(ENCRYPTED);
 	assert_int_equal(read_with(NULL), ERR_REFUSED);
 	assert_int_equal(read_with("other"), ERR_REFUSED);
@@ -121,9 +119,8 @@ static void a_key_problem_differs_from_no_files(void **state)
 	assert_int_equal(read_with("key"), ERR_MISSING);
 }
 
-static void repacked_snapshots_are_read_completely(void **state)
+static void repacked_snapshots_are_read_completely(void **)
 {
-	(void)state;
 	write_snapshot(0);
 	sh("mv s plain; age -R public -o s plain");
 	OK(read_with("key"));

@@ -74,9 +74,8 @@ static void refused(const char *said)
 }
 
 /* The readback detects a flipped bit anywhere in the file. */
-static void readback_sees_every_bit(void **state)
+static void readback_sees_every_bit(void **)
 {
-	(void)state;
 	for (int zip = 0; zip < 2; zip++) {
 		make(zip != 0);
 		fill();
@@ -96,11 +95,10 @@ static void readback_sees_every_bit(void **state)
 	}
 }
 
-static void readback_sees_a_wrong_size(void **state)
+static void readback_sees_a_wrong_size(void **)
 {
 	char want[128];
 
-	(void)state;
 	make(false);
 	fill();
 	assert_int_equal(pwrite(st.fd, "x", 1, (off_t)st.size), 1);
@@ -113,12 +111,11 @@ static void readback_sees_a_wrong_size(void **state)
 	refused(want);
 }
 
-static void announced_sizes_are_kept(void **state)
+static void announced_sizes_are_kept(void **)
 {
 	const struct tar_entry p = { .role = TAR_ENTRY_DATABASE, .size = 10,
 	                             .mode = 0600 };
 
-	(void)state;
 	for (int zip = 0; zip < 2; zip++) {
 		struct err e = ERR_INIT;
 
@@ -142,9 +139,8 @@ static void announced_sizes_are_kept(void **state)
 	}
 }
 
-static void formats_report_their_roles(void **state)
+static void formats_report_their_roles(void **)
 {
-	(void)state;
 	make(false);
 	assert_true(snapshot_writer_takes(s, TAR_ENTRY_DATABASE));
 	assert_true(snapshot_writer_takes(s, TAR_ENTRY_CONFIG));
@@ -157,12 +153,11 @@ static void formats_report_their_roles(void **state)
 }
 
 /* Free the writer when new, within a member, between members and finished. */
-static void may_be_freed_at_any_point(void **state)
+static void may_be_freed_at_any_point(void **)
 {
 	const struct tar_entry p = { .role = TAR_ENTRY_DATABASE, .size = SIZE,
 	                             .mode = 0600 };
 
-	(void)state;
 	for (int i = 0; i < 10; i++) {
 		struct err e = ERR_INIT;
 		int steps = i / 2;

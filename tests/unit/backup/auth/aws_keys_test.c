@@ -29,25 +29,22 @@ static void expect(const char *text, const char *secret)
 	login_close(&k);
 }
 
-static void a_file_is_read_as_people_type_it(void **state)
+static void a_file_is_read_as_people_type_it(void **)
 {
-	(void)state;
 	expect("[default] # prod\r\nAWS_Access_Key_ID = ID ; old\r\n"
 	       "aws_secret_access_key = 'a # b' # quoted\r\n", "a # b");
 	expect("export AWS_ACCESS_KEY_ID=\"ID\"\n"
 	       "export AWS_SECRET_ACCESS_KEY=s\n", "s");
 }
 
-static void other_punctuation_is_part_of_the_secret(void **state)
+static void other_punctuation_is_part_of_the_secret(void **)
 {
-	(void)state;
 	expect("[default]\naws_access_key_id=ID\n"
 	       "aws_secret_access_key=\"a\"b#c;d e=\n", "\"a\"b#c;d e=");
 }
 
-static void another_profile_is_not_used(void **state)
+static void another_profile_is_not_used(void **)
 {
-	(void)state;
 	expect("[default-old]\naws_access_key_id=ID\n"
 	       "aws_secret_access_key=s\n", NULL);
 }

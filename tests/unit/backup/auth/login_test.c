@@ -64,7 +64,7 @@ static void given(const char *variables, const char *config, const char *keys)
 	put("aws", PRINT(""));
 }
 
-static void credentials_have_the_order_of_the_aws_cli(void **state)
+static void credentials_have_the_order_of_the_aws_cli(void **)
 {
 	static const char *const rows[][4] = {
 		{ EXPORTED, "role_arn=r\n" PROCESS, KEYS("file"), "env" },
@@ -80,7 +80,6 @@ static void credentials_have_the_order_of_the_aws_cli(void **state)
 		  "", "a #b|c d||$e;&" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		AUTO(login_close) struct login l = LOGIN_INIT;
 		const struct login_options o = { .azure = false };
@@ -93,7 +92,7 @@ static void credentials_have_the_order_of_the_aws_cli(void **state)
 	}
 }
 
-static void each_setting_is_resolved_by_itself(void **state)
+static void each_setting_is_resolved_by_itself(void **)
 {
 	static const struct {
 		const char *variables, *endpoint;
@@ -114,7 +113,6 @@ static void each_setting_is_resolved_by_itself(void **state)
 		  { .azure = true, .account = "b" } },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		AUTO(login_close) struct login l = LOGIN_INIT;
 		struct err e = ERR_INIT;
@@ -129,7 +127,7 @@ static void each_setting_is_resolved_by_itself(void **state)
 	}
 }
 
-static void credentials_are_renewed_before_they_expire(void **state)
+static void credentials_are_renewed_before_they_expire(void **)
 {
 	static const struct {
 		const char *program;
@@ -148,9 +146,8 @@ static void credentials_are_renewed_before_they_expire(void **state)
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	given("", PROCESS, "");
-	assert_int_equal(login_open(&l, &(struct login_options){ 0 }, &e), 0);
+	assert_int_equal(login_open(&l, &(struct login_options){}, &e), 0);
 	for (size_t i = 0; i < COUNT(steps); i++) {
 		put("keys", steps[i].program);
 		assert_int_equal(login_refresh(&l, steps[i].now, &e),
@@ -162,7 +159,7 @@ static void credentials_are_renewed_before_they_expire(void **state)
 	assert_non_null(strstr(e.hints, "--machine-role"));
 }
 
-static void errors_name_the_source_and_no_secret(void **state)
+static void errors_name_the_source_and_no_secret(void **)
 {
 	static const struct {
 		const char *variables, *config, *text;
@@ -180,7 +177,6 @@ static void errors_name_the_source_and_no_secret(void **state)
 		{ SAS "SECRET", "", "SAS_TOKEN: invalid", { .azure = true } },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		AUTO(login_close) struct login l = LOGIN_INIT;
 		struct err e = ERR_INIT;
@@ -194,7 +190,7 @@ static void errors_name_the_source_and_no_secret(void **state)
 	}
 }
 
-static void a_sas_has_its_expiry_and_survives_a_file(void **state)
+static void a_sas_has_its_expiry_and_survives_a_file(void **)
 {
 	static const struct {
 		const char *variables;
@@ -206,7 +202,6 @@ static void a_sas_has_its_expiry_and_survives_a_file(void **state)
 		{ SAS "si=policy&sig=x", 0 },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 		AUTO(login_close) struct login l = LOGIN_INIT;
@@ -225,7 +220,7 @@ static void a_sas_has_its_expiry_and_survives_a_file(void **state)
 	}
 }
 
-static void a_region_has_the_domain_of_its_partition(void **state)
+static void a_region_has_the_domain_of_its_partition(void **)
 {
 	static const char *const rows[][2] = {
 		{ "eu-west-1", ".amazonaws.com" },
@@ -235,7 +230,6 @@ static void a_region_has_the_domain_of_its_partition(void **state)
 		{ "us-isob-east-1", ".sc2s.sgov.gov" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++)
 		assert_string_equal(aws_role_domain(rows[i][0]), rows[i][1]);
 	assert_true(aws_role_is_amazon("s3.cn-north-1.amazonaws.com.cn"));

@@ -49,9 +49,8 @@ static void check(const char *method, const char *path, const char *query,
 }
 
 /* The examples from the AWS documentation. */
-static void signatures_are_those_of_the_manual(void **state)
+static void signatures_are_those_of_the_manual(void **)
 {
-	(void)state;
 	check("GET", "/", "lifecycle=", "", NOTHING, "/?lifecycle=",
 	      "fea454ca298b7da1c68078a5d1bdbfbb"
 	      "e0d65c699e0f91ac7a200a0136783543");
@@ -61,9 +60,8 @@ static void signatures_are_those_of_the_manual(void **state)
 	      "6f0a534bc59db6670ed5711ef69dc6f7");
 }
 
-static void names_and_values_are_escaped(void **state)
+static void names_and_values_are_escaped(void **)
 {
-	(void)state;
 	check("GET", "/a b:c+d%/\xc3\xa9", "prefix=a/b+c", "x-amz-meta-a:b",
 	      NOTHING, "/a%20b%3Ac%2Bd%25/%C3%A9?prefix=a%2Fb%2Bc",
 	      "SignedHeaders=host;x-amz-content-sha256;x-amz-date;"

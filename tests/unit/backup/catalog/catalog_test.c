@@ -145,11 +145,10 @@ static void expect(const struct catalog *c, const char *name,
 	assert_string_equal(en->note, note);
 }
 
-static void detects_every_kind(void **state)
+static void detects_every_kind(void **)
 {
 	struct catalog c = CATALOG_INIT;
 
-	(void)state;
 	archive("a.tar.zst", "2026-01-02T03:04:05Z", 7, VERDICT_VERIFIED);
 	zip("2021-03-05T12:00:00Z_etcd.zip", "2021-03-05T12:00:00Z_etcd");
 	put_db("good.db", DB);
@@ -222,11 +221,10 @@ static void detects_every_kind(void **state)
 	catalog_clear(&c);
 }
 
-static void sorted_by_the_time_taken(void **state)
+static void sorted_by_the_time_taken(void **)
 {
 	struct catalog c = CATALOG_INIT;
 
-	(void)state;
 	assert_null(catalog_newest(&c, CATALOG_VERIFIED, NULL));
 	archive("z.tar.zst", "2020-01-01T00:00:00Z", 1, VERDICT_VERIFIED);
 	archive("y.tar.zst", "2022-01-01T00:00:00Z", 2, VERDICT_VERIFIED);
@@ -264,12 +262,11 @@ static void move_to_cluster(struct catalog *c, size_t i, uint64_t id)
 	assert_int_equal(catalog_mark_former(c, &e), 0);
 }
 
-static void the_newest_is_of_the_running_cluster(void **state)
+static void the_newest_is_of_the_running_cluster(void **)
 {
 	const struct catalog_entry *at = NULL;
 	struct catalog c = CATALOG_INIT;
 
-	(void)state;
 	archive("a.tar.zst", "2020-01-01T00:00:00Z", 1, VERDICT_VERIFIED);
 	archive("b.tar.zst", "2021-01-01T00:00:00Z", 2, VERDICT_VERIFIED);
 	archive("c.tar.zst", "2021-01-01T00:00:00Z", 3, VERDICT_VERIFIED);
@@ -302,12 +299,11 @@ static void restored_since(const char *name)
 	store_close(s);
 }
 
-static void a_restore_starts_a_new_history(void **state)
+static void a_restore_starts_a_new_history(void **)
 {
 	const struct catalog_entry *at = NULL;
 	struct catalog c = CATALOG_INIT;
 
-	(void)state;
 	archive("a.tar.zst", "2020-01-01T00:00:00Z", 9, VERDICT_VERIFIED);
 	archive("b.tar.zst", "2021-01-01T00:00:00Z", 3, VERDICT_VERIFIED);
 	restored_since("a.tar.zst");
@@ -350,13 +346,12 @@ static void find_out(const char *name, enum verdict v, const char *by,
 	store_close(s);
 }
 
-static void applies_verification_records(void **state)
+static void applies_verification_records(void **)
 {
 	struct catalog c = CATALOG_INIT, copies = CATALOG_INIT;
 	struct store *s = NULL;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	archive("a.tar.zst", "2020-01-01T00:00:00Z", 1, VERDICT_UNPROVEN);
 	archive("b.tar.zst", "2021-01-01T00:00:00Z", 2, VERDICT_VERIFIED);
 	archive("c.tar.zst", "2022-01-01T00:00:00Z", 3, VERDICT_VERIFIED);
@@ -402,13 +397,12 @@ static void applies_verification_records(void **state)
 	catalog_clear(&c);
 }
 
-static void a_reused_name_is_not_described_by_the_new_file(void **state)
+static void a_reused_name_is_not_described_by_the_new_file(void **)
 {
 	struct catalog c, copies;
 	struct err e = ERR_INIT;
 	struct store *s;
 
-	(void)state;
 	archive("a.tar.zst", "2020-01-01T00:00:00Z", 1, VERDICT_VERIFIED);
 	assert_int_equal(sh("mkdir there; mv a.tar.zst there; "
 	                    "touch -d 2020-01-01 there/a.tar.zst"), 0);
@@ -471,13 +465,12 @@ static void inflate(const char *from, const char *to, uint64_t size)
 	free(tail_frame);
 }
 
-static void large_files_cost_little(void **state)
+static void large_files_cost_little(void **)
 {
 	struct catalog c = CATALOG_INIT;
 	uint64_t before;
 	char name[64];
 
-	(void)state;
 	archive("a.tar.zst", "2020-01-01T00:00:00Z", 1, VERDICT_VERIFIED);
 	for (unsigned i = 0; i < 1000; i++) {
 		(void)snprintf(name, sizeof(name), "a%u.tar.zst", i);

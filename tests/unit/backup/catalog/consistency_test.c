@@ -40,7 +40,7 @@ static enum verdict judge(struct consistency_member *m, size_t n, uint64_t rev)
 	return v;
 }
 
-static void equal_on_all_is_verified(void **state)
+static void equal_on_all_is_verified(void **)
 {
 	struct consistency_member m[] = {
 		{ .responded = true, .hash = 84752913u,
@@ -49,7 +49,6 @@ static void equal_on_all_is_verified(void **state)
 		  .compact_revision = 16 },
 	};
 
-	(void)state;
 	assert_int_equal(load("hk-3.5.30-0"), 0);
 	assert_int_equal(judge(m, 2, 17), VERDICT_VERIFIED);
 	assert_int_equal(judge(m, 0, 17), VERDICT_UNPROVEN);
@@ -60,7 +59,7 @@ static void equal_on_all_is_verified(void **state)
 	db_check_close(&im);
 }
 
-static void different_is_named(void **state)
+static void different_is_named(void **)
 {
 	struct consistency_member m[] = {
 		{ .responded = true, .hash = 84752913u,
@@ -69,7 +68,6 @@ static void different_is_named(void **state)
 		{ .responded = false, .why = "down" },
 	};
 
-	(void)state;
 	assert_int_equal(load("hk-3.5.30-0"), 0);
 	assert_int_equal(judge(m, 3, 17), VERDICT_DIVERGED);
 	assert_int_equal(m[0].result, MANIFEST_EQUAL);
@@ -85,7 +83,7 @@ static void different_is_named(void **state)
 	db_check_close(&im);
 }
 
-static void a_majority_outvotes_a_different_member(void **state)
+static void a_majority_outvotes_a_different_member(void **)
 {
 	struct consistency_member m[] = {
 		{ .responded = true, .hash = 5, .compact_revision = -1 },
@@ -96,7 +94,6 @@ static void a_majority_outvotes_a_different_member(void **state)
 		{ .responded = false, .why = "down" },
 	};
 
-	(void)state;
 	assert_int_equal(load("hk-3.5.30-0"), 0);
 	assert_int_equal(judge(m, 3, 17), VERDICT_VERIFIED);
 	assert_int_equal(m[0].result, MANIFEST_DIFFERENT);
@@ -106,13 +103,12 @@ static void a_majority_outvotes_a_different_member(void **state)
 	db_check_close(&im);
 }
 
-static void incomparable_compactions(void **state)
+static void incomparable_compactions(void **)
 {
 	struct consistency_member m = {
 		.responded = true, .hash = 987427458u, .compact_revision = -1,
 	};
 
-	(void)state;
 	assert_int_equal(load("hk-3.5.30-1"), 0);
 	assert_int_equal(judge(&m, 1, 16), VERDICT_UNPROVEN);
 	assert_string_equal(m.why,

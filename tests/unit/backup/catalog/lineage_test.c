@@ -206,9 +206,8 @@ static void answer(const struct run *all, struct buf *out)
 	list_relatives(&t, own, out);
 }
 
-static void the_rules_predict_each_scenario(void **state)
+static void the_rules_predict_each_scenario(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(scenarios); i++) {
 		AUTO(buf_close) struct buf got = BUF_INIT(BUF_MAX_LINE);
 
@@ -218,9 +217,8 @@ static void the_rules_predict_each_scenario(void **state)
 	}
 }
 
-static void only_an_outlived_copy_is_a_stray(void **state)
+static void only_an_outlived_copy_is_a_stray(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(scenarios); i++) {
 		AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
 		const struct run *all = scenarios[i].runs;
@@ -241,14 +239,13 @@ static void only_an_outlived_copy_is_a_stray(void **state)
 	}
 }
 
-static void an_absent_parent_is_not_recorded(void **state)
+static void an_absent_parent_is_not_recorded(void **)
 {
 	struct run all[] = {
 		{ "a", 1, 2, .cluster = 1 }, { "b", 3, 4, 1, .start = 500 },
 		{ "c", 5, 6, 3, .start = 9000, 'B', 900 },
 	};
 
-	(void)state;
 	for (int is_rescue = 0; is_rescue < 2; is_rescue++) {
 		AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
 		struct err e = ERR_INIT;
@@ -261,7 +258,7 @@ static void an_absent_parent_is_not_recorded(void **state)
 	}
 }
 
-static void a_rollback_resumes_a_restored_timeline(void **state)
+static void a_rollback_resumes_a_restored_timeline(void **)
 {
 	const struct run all[] = {
 		{ "a", 1, 2, .cluster = 1 },
@@ -272,7 +269,6 @@ static void a_rollback_resumes_a_restored_timeline(void **state)
 	struct timelines_item back;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(all); i++)
 		add_run(&t, all, &all[i]);
 	back = t.items[3];

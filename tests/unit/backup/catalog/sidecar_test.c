@@ -73,12 +73,11 @@ static enum verdict judge(enum verdict written, const char *by)
 	return v;
 }
 
-static void the_right_finding_wins(void **state)
+static void the_right_finding_wins(void **)
 {
 	struct err e = ERR_INIT;
 	struct sidecar r;
 
-	(void)state;
 	add(VERDICT_VERIFIED, SIDECAR_BY_COMPACTION, "equal at revision 7");
 	assert_int_equal(judge(VERDICT_UNPROVEN, "compaction"),
 	                 VERDICT_VERIFIED);
@@ -101,12 +100,11 @@ static void the_right_finding_wins(void **state)
 	                 VERDICT_VERIFIED);
 }
 
-static void transient_damage_is_cleared(void **state)
+static void transient_damage_is_cleared(void **)
 {
 	struct err e = ERR_INIT;
 	struct sidecar r;
 
-	(void)state;
 	assert_int_equal(sidecar_clear_damage(s, A, &e), 0);
 	add(VERDICT_DAMAGED, SIDECAR_BY_VERIFY, "a sum is wrong");
 	assert_int_equal(sidecar_clear_damage(s, A, &e), 0);
@@ -115,13 +113,12 @@ static void transient_damage_is_cleared(void **state)
 	assert_int_equal(e.kind, ERR_MISSING);
 }
 
-static void applies_to_one_file_only(void **state)
+static void applies_to_one_file_only(void **)
 {
 	struct err e = ERR_INIT;
 	struct sidecar r;
 	int fd;
 
-	(void)state;
 	add(VERDICT_DAMAGED, SIDECAR_BY_VERIFY, "a sum is wrong");
 	assert_int_equal(sidecar_read(&r, s, A, &e), 0);
 	assert_int_equal(file_open(tempdir_path(A), &fd, &e), 0);
@@ -139,23 +136,21 @@ static void applies_to_one_file_only(void **state)
 	                 VERDICT_VERIFIED);
 }
 
-static void is_world_readable(void **state)
+static void is_world_readable(void **)
 {
 	mode_t mask = umask(077);
 	struct stat st;
 
-	(void)state;
 	add(VERDICT_VERIFIED, SIDECAR_BY_COMPACTION, "");
 	(void)umask(mask);
 	assert_int_equal(stat(tempdir_path(BESIDE), &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0644);
 }
 
-static void is_removed_with_its_file(void **state)
+static void is_removed_with_its_file(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	add(VERDICT_VERIFIED, SIDECAR_BY_COMPACTION, "");
 	assert_int_equal(store_remove(s, A, &e), 0);
 	assert_int_equal(access(tempdir_path(BESIDE), F_OK), -1);
@@ -170,7 +165,7 @@ static void is_removed_with_its_file(void **state)
 #define FINDING(verdict) "{\"verdict\": \"" verdict "\", \"by\": \"x\", " \
 	"\"at\": \"2026-01-02T03:04:05Z\"}"
 
-static void invalid_content_is_rejected(void **state)
+static void invalid_content_is_rejected(void **)
 {
 	static const struct {
 		const char *text, *error;       /* NULL: valid */
@@ -196,7 +191,6 @@ static void invalid_content_is_rejected(void **state)
 	};
 	const char *prefix = "verification record of 'a.tar.zst': ";
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(all); i++) {
 		struct err e = ERR_INIT;
 		struct sidecar r;
@@ -215,13 +209,12 @@ static void invalid_content_is_rejected(void **state)
 	}
 }
 
-static void a_large_one_is_refused(void **state)
+static void a_large_one_is_refused(void **)
 {
 	char cmd[256];
 	struct err e = ERR_INIT;
 	struct sidecar r;
 
-	(void)state;
 	(void)snprintf(cmd, sizeof(cmd), "head -c 1000000 /dev/zero > %s",
 	               tempdir_path(BESIDE));
 	assert_int_equal(system(cmd), 0);

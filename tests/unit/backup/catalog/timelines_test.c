@@ -71,7 +71,7 @@ static const struct timelines_one *select_by(const char *name,
 	return timeline_select(&all, &r, &one, &e) == 0 ? one : NULL;
 }
 
-static void ids_are_parsed_strictly(void **state)
+static void ids_are_parsed_strictly(void **)
 {
 	static const char *const invalid[] = {
 		"", "2", "-9c1d2a3f", "2-9c1d2a3", "2-9c1d2a3f0", "2-9C1D2A3F",
@@ -80,14 +80,13 @@ static void ids_are_parsed_strictly(void **state)
 	struct timeline_id id = { 0, 0 };
 	char text[TIMELINE_TEXT];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(invalid); i++)
 		assert_false(timeline_parse(invalid[i], &id));
 	assert_true(timeline_parse("12-0c1d2a3f", &id));
 	assert_string_equal(timeline_format(id, text), "12-0c1d2a3f");
 }
 
-static void nodes_of_one_history_share_a_timeline(void **state)
+static void nodes_of_one_history_share_a_timeline(void **)
 {
 	static const struct file files[] = {
 		{ "old", "a", { 0, 0 }, 50, 70, 5, 9, 0 },
@@ -96,7 +95,6 @@ static void nodes_of_one_history_share_a_timeline(void **state)
 		{ "log", "c", { 3, 1 }, 300, 0, 0, 1, 150 },
 	};
 
-	(void)state;
 	GROUP(files);
 	assert_int_equal(all.count, 1);
 	assert_ptr_equal(select_by(NULL, 0), all.list[0]);
@@ -104,9 +102,8 @@ static void nodes_of_one_history_share_a_timeline(void **state)
 }
 
 /* The Raft index of "next" would continue either of them. */
-static void a_new_directory_joins_the_later_timeline(void **state)
+static void a_new_directory_joins_the_later_timeline(void **)
 {
-	(void)state;
 	for (int hours_ago = 2; hours_ago <= 4; hours_ago++) {
 		const struct file files[] = {
 			{ "new", "a", { 1, 2 }, 11, 15, 1, hours_ago, 0 },
@@ -120,7 +117,7 @@ static void a_new_directory_joins_the_later_timeline(void **state)
 	}
 }
 
-static void a_second_loss_does_not_continue_the_first(void **state)
+static void a_second_loss_does_not_continue_the_first(void **)
 {
 	static const struct file files[] = {
 		{ "old", "a", { 1, 1 }, 13, 17, 12, 5, 0 },
@@ -129,7 +126,6 @@ static void a_second_loss_does_not_continue_the_first(void **state)
 		{ "empty again", "a", { 3, 1 }, 2, 6, 1, 2, 0 },
 	};
 
-	(void)state;
 	GROUP(files);
 	assert_int_equal(all.count, 4);
 	assert_ptr_equal(timeline_select_lost(&all),
@@ -137,7 +133,7 @@ static void a_second_loss_does_not_continue_the_first(void **state)
 }
 
 /* The clock of "b" dates its last snapshot after the loss. */
-static void two_nodes_see_one_loss(void **state)
+static void two_nodes_see_one_loss(void **)
 {
 	static const struct file files[] = {
 		{ "old a", "a", { 1, 1 }, 100, 104, 12, 5, 0 },
@@ -146,25 +142,23 @@ static void two_nodes_see_one_loss(void **state)
 		{ "empty b", "b", { 2, 2 }, 2, 61, 1, 2, 0 },
 	};
 
-	(void)state;
 	GROUP(files);
 	assert_ptr_equal(timeline_of("empty a"), timeline_of("empty b"));
 }
 
-static void a_later_timeline_wins_against_the_clock(void **state)
+static void a_later_timeline_wins_against_the_clock(void **)
 {
 	static const struct file files[] = {
 		{ "new", "a", { 1, 2 }, 500, 4, 5, 9, 0 },
 		{ "old", "a", { 1, 1 }, 900, 950, 5, 1, 0 },
 	};
 
-	(void)state;
 	GROUP(files);
 	assert_ptr_equal(select_by(NULL, 0), timeline_of("new"));
 	assert_ptr_equal(all.list[0], timeline_of("old"));
 }
 
-static void a_corrected_clock_is_no_restore(void **state)
+static void a_corrected_clock_is_no_restore(void **)
 {
 	struct file files[] = {
 		{ "a1", "a", { 1, 1 }, 400, 6, 5, 50, 0 },
@@ -173,7 +167,6 @@ static void a_corrected_clock_is_no_restore(void **state)
 		{ "a2", "a", { 1, 1 }, 610, 230, 5, 2, 0 },
 	};
 
-	(void)state;
 	GROUP(files);
 	assert_int_equal(all.count, 1);
 	/* A copy that was restored next to the running cluster. */
@@ -202,9 +195,8 @@ static size_t count_if_stored(const int hours_ago[4])
 	return all.count;
 }
 
-static void the_store_tells_a_fast_clock_from_a_restore(void **state)
+static void the_store_tells_a_fast_clock_from_a_restore(void **)
 {
-	(void)state;
 	assert_int_equal(count_if_stored((int[]){ 30, 24, 30, 24 }), 1);
 	/* The same backup was restored a second time, on node b. */
 	assert_int_equal(count_if_stored((int[]){ 30, 24, 10, 4 }), 2);
@@ -214,7 +206,7 @@ static void the_store_tells_a_fast_clock_from_a_restore(void **state)
 	assert_int_equal(count_if_stored((int[]){ 130, 124, 110, 104 }), 2);
 }
 
-static void one_slow_clock_does_not_reorder_timelines(void **state)
+static void one_slow_clock_does_not_reorder_timelines(void **)
 {
 	static const struct file files[] = {
 		{ "a1", "a", { 1, 1 }, 400, 450, 5, 60, 0 },
@@ -224,7 +216,6 @@ static void one_slow_clock_does_not_reorder_timelines(void **state)
 		{ "misdated", "c", { 3, 1 }, 600, 110, 5, 9000, 0 },
 	};
 
-	(void)state;
 	GROUP(files);
 	assert_int_equal(all.count, 2);
 	assert_ptr_equal(all.list[1], timeline_of("b1"));
@@ -232,7 +223,7 @@ static void one_slow_clock_does_not_reorder_timelines(void **state)
 	assert_int_equal(all.list[1]->origin, TIMELINE_RESTORE);
 }
 
-static void raft_index_separates_a_new_node(void **state)
+static void raft_index_separates_a_new_node(void **)
 {
 	static const struct file files[] = {
 		{ "a1", "a", { 1, 1 }, 400, 450, 5, 5, 0 },
@@ -241,7 +232,6 @@ static void raft_index_separates_a_new_node(void **state)
 		{ "b2", "b", { 2, 1 }, 1000, 520, 5, 2, 0 },
 	};
 
-	(void)state;
 	GROUP(files);
 	assert_int_equal(all.count, 2);
 	assert_int_equal(all.list[1]->origin, TIMELINE_RESTORE);
@@ -255,14 +245,13 @@ static void raft_index_separates_a_new_node(void **state)
 	assert_null(select_by("1", 0));
 }
 
-static void data_loss_is_found_in_files_without_an_origin(void **state)
+static void data_loss_is_found_in_files_without_an_origin(void **)
 {
 	static const struct file files[] = {
 		{ "good", "a", { 0, 0 }, 900, 1200, 400, 2, 0 },
 		{ "empty", "b", { 0, 0 }, 200, 260, 150, 1, 0 },
 	};
 
-	(void)state;
 	GROUP(files);
 	assert_null(select_by(NULL, 0));
 	assert_non_null(strstr(ERR_TEXT(&e), "etcd lost its data"));
@@ -272,7 +261,7 @@ static void data_loss_is_found_in_files_without_an_origin(void **state)
 }
 
 /* The only earlier snapshot is of the new etcd, and has another series. */
-static void a_second_empty_etcd_is_another_timeline(void **state)
+static void a_second_empty_etcd_is_another_timeline(void **)
 {
 	static const struct file files[] = {
 		{ "new", "a", { 7, 1 }, 1, 15, 0, 3, 0 },
@@ -280,7 +269,6 @@ static void a_second_empty_etcd_is_another_timeline(void **state)
 		{ "emptied", "a", { 8, 2 }, 1, 8, 0, 1, 0 },
 	};
 
-	(void)state;
 	add(files, COUNT(files));
 	all.items[2].origin = TIMELINE_RESET;
 	assert_int_equal(lineage_build(&all, NOW_MS, &e), 0);
@@ -290,20 +278,19 @@ static void a_second_empty_etcd_is_another_timeline(void **state)
 	assert_non_null(strstr(ERR_TEXT(&e), "is revision 61"));
 }
 
-static void a_timeline_without_a_snapshot_is_not_skipped(void **state)
+static void a_timeline_without_a_snapshot_is_not_skipped(void **)
 {
 	static const struct file files[] = {
 		{ "old", "a", { 1, 1 }, 900, 950, 5, 2, 0 },
 		{ "log", "a", { 1, 2 }, 510, 0, 0, 1, 500 },
 	};
 
-	(void)state;
 	GROUP(files);
 	assert_null(select_by(NULL, 0));
 	assert_non_null(strstr(ERR_TEXT(&e), "no usable snapshot yet"));
 }
 
-static void nodes_that_disagree_are_refused(void **state)
+static void nodes_that_disagree_are_refused(void **)
 {
 	static const struct file files[] = {
 		{ "a1", "a", { 1, 1 }, 900, 950, 5, 5, 0 },
@@ -312,7 +299,6 @@ static void nodes_that_disagree_are_refused(void **state)
 		{ "b2", "b", { 2, 1 }, 990, 1060, 5, 1, 0 },
 	};
 
-	(void)state;
 	GROUP(files);
 	assert_null(select_by(NULL, 0));
 	assert_non_null(strstr(ERR_TEXT(&e), "the nodes disagree"));
@@ -324,7 +310,7 @@ static void nodes_that_disagree_are_refused(void **state)
 	assert_ptr_equal(select_by(NULL, 0), timeline_of("a2"));
 }
 
-static void a_node_can_return_to_a_timeline(void **state)
+static void a_node_can_return_to_a_timeline(void **)
 {
 	static const struct file files[] = {
 		{ "a1", "a", { 1, 1 }, 900, 950, 400, 5, 0 },
@@ -343,7 +329,6 @@ static void a_node_can_return_to_a_timeline(void **state)
 		{ "a3", "a", { 1, 3 }, 980, 4, 400, 3, 0 },
 	};
 
-	(void)state;
 	GROUP(files);
 	assert_int_equal(all.count, 2);
 	assert_ptr_equal(timeline_of("a3"), timeline_of("b2"));
@@ -356,7 +341,7 @@ static void a_node_can_return_to_a_timeline(void **state)
 
 /* The third restore went back to revision 40, and etcd passed revision 5100
  * before the daemon started.  The Raft index would also fit timeline 1. */
-static void a_repeated_restore_is_not_a_return(void **state)
+static void a_repeated_restore_is_not_a_return(void **)
 {
 	static const struct file files[] = {
 		{ "a1", "a", { 1, 1 }, 5100, 110, 400, 5, 0 },
@@ -368,7 +353,6 @@ static void a_repeated_restore_is_not_a_return(void **state)
 		{ "b2", "b", { 2, 1 }, 5400, 5520, 400, 1, 0 },
 	};
 
-	(void)state;
 	group(files, 3);
 	assert_int_equal(all.count, 3);
 	assert_ptr_equal(select_by(NULL, 0), timeline_of("a3"));
@@ -379,7 +363,7 @@ static void a_repeated_restore_is_not_a_return(void **state)
 
 /* One backup was restored twice, and etcd was idle until each node's first
  * snapshot.  Only the change logs would show that the histories differ. */
-static void an_equal_revision_is_not_a_return(void **state)
+static void an_equal_revision_is_not_a_return(void **)
 {
 	static const struct file files[] = {
 		{ "a1", "a", { 1, 1 }, 900, 8, 400, 5, 0 },
@@ -390,7 +374,6 @@ static void an_equal_revision_is_not_a_return(void **state)
 		{ "b2", "b", { 2, 1 }, 900, 9, 400, 1, 0 },
 	};
 
-	(void)state;
 	for (size_t n = 3; n < COUNT(files); n++) {
 		group(files, n);
 		assert_ptr_not_equal(timeline_of("a3"), timeline_of("a1"));
@@ -401,7 +384,7 @@ static void an_equal_revision_is_not_a_return(void **state)
 	assert_ptr_equal(select_by(NULL, 0), timeline_of("b2"));
 }
 
-static void one_damaged_member_does_not_end_a_timeline(void **state)
+static void one_damaged_member_does_not_end_a_timeline(void **)
 {
 	static const struct file files[] = {
 		{ "a1", "a", { 1, 1 }, 900, 950, 400, 5, 0 },
@@ -409,7 +392,6 @@ static void one_damaged_member_does_not_end_a_timeline(void **state)
 		{ "b1", "b", { 2, 1 }, 990, 1060, 400, 1, 0 },
 	};
 
-	(void)state;
 	GROUP(files);
 	assert_ptr_equal(select_by(NULL, 0), timeline_of("b1"));
 }
@@ -431,11 +413,10 @@ static const struct timelines_one *place_log(uint32_t resumed)
 	return timeline_of("log4");
 }
 
-static void a_log_resumes_only_the_timeline_that_it_names(void **state)
+static void a_log_resumes_only_the_timeline_that_it_names(void **)
 {
 	const struct timelines_one *one = place_log(2);
 
-	(void)state;
 	assert_ptr_equal(one, timeline_of("b2"));
 	assert_ptr_equal(one, select_by(NULL, 0));
 	assert_int_equal(all.count, 3);
@@ -446,14 +427,13 @@ static void a_log_resumes_only_the_timeline_that_it_names(void **state)
 	assert_int_equal(all.count, 4);
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-	(void)state;
 	timelines_clear(&all);
 	return 0;
 }
 
-static void loss_of_a_restored_cluster_is_found(void **state)
+static void loss_of_a_restored_cluster_is_found(void **)
 {
 	struct file files[] = {
 		{ "first", "m1", { 1, 1 }, 130, 140, 130, 9, 0 },
@@ -461,7 +441,6 @@ static void loss_of_a_restored_cluster_is_found(void **state)
 		{ "empty", "m1", { 2, 1 }, 1, 8, 0, 1, 0 },
 	};
 
-	(void)state;
 	/* With and without the timeline that has the same cluster ID. */
 	for (size_t skip = 0; skip < 2; skip++) {
 		add(files + skip, 3 - skip);
@@ -493,7 +472,7 @@ static const struct timelines_one *select_of_two(const struct file *files,
 	return select_by(NULL, 0);
 }
 
-static void only_a_restored_successor_is_the_same_cluster(void **state)
+static void only_a_restored_successor_is_the_same_cluster(void **)
 {
 	struct file files[] = {
 		{ "a1", "a", { 1, 1 }, 900, 950, 400, 9, 0 },
@@ -502,7 +481,6 @@ static void only_a_restored_successor_is_the_same_cluster(void **state)
 		{ "y1", "y", { 4, 1 }, 5001, 11, 400, 5, 0 },
 	};
 
-	(void)state;
 	assert_int_equal(select_of_two(files, 0, 0)->last, 5001);
 	assert_int_equal(select_of_two(files, 7, 7)->last, 5001);
 	assert_null(select_of_two(files, 7, 8));
@@ -526,12 +504,11 @@ static void only_a_restored_successor_is_the_same_cluster(void **state)
 }
 
 /* Comparing all pairs would take minutes. */
-static void one_conflict_is_found_among_many_files(void **state)
+static void one_conflict_is_found_among_many_files(void **)
 {
 	static const char *const nodes[] = { "a", "b", "c" };
 	static struct file files[99999];
 
-	(void)state;
 	for (unsigned i = 0; i < COUNT(files); i++)
 		files[i] = (struct file){
 			.name = "s", .node = nodes[i % 3],

@@ -160,11 +160,10 @@ static int read_all(int fd, size_t *good, struct err *e)
 	return rc;
 }
 
-static void cut_at_every_byte(void **state)
+static void cut_at_every_byte(void **)
 {
 	size_t s = 0, good;
 
-	(void)state;
 	assert_int_equal(ends[SECTIONS].size, file.len);
 	for (size_t len = 0; len <= file.len; len++) {
 		struct changelog_reader_extent x;
@@ -192,11 +191,10 @@ static void cut_at_every_byte(void **state)
 	}
 }
 
-static void damaged_at_every_byte(void **state)
+static void damaged_at_every_byte(void **)
 {
 	size_t s = 0, good;
 
-	(void)state;
 	for (size_t at = 0; at < file.len; at++) {
 		struct err e = ERR_INIT;
 		char was = file.data[at];
@@ -223,7 +221,7 @@ static void damaged_at_every_byte(void **state)
 }
 
 /* After a power cut the file can have its new length without the new bytes. */
-static void a_zeroed_end_is_no_damage(void **state)
+static void a_zeroed_end_is_no_damage(void **)
 {
 	static const char zeros[4096];
 	const uint64_t last = ends[SECTIONS - 1].size;
@@ -231,7 +229,6 @@ static void a_zeroed_end_is_no_damage(void **state)
 	struct err e = ERR_INIT;
 	int fd = put(file.data, file.len);
 
-	(void)state;
 	assert_int_equal(file_write_at(fd, zeros, file.len - last, last), 0);
 	assert_int_equal(measure_fd(fd, &x, &e), 0);
 	assert_true(x.size == last && !x.damaged);
@@ -248,9 +245,8 @@ static void a_zeroed_end_is_no_damage(void **state)
 
 /* The sections on both sides of a missing one are intact, but the revisions in
  * between are lost. */
-static void stops_at_a_missing_section(void **state)
+static void stops_at_a_missing_section(void **)
 {
-	(void)state;
 	for (size_t s = 1; s < SECTIONS; s++) {
 		const uint64_t start = ends[s - 1].size, end = ends[s].size;
 		struct changelog_reader_extent x;
@@ -301,7 +297,7 @@ static void write_with_markers(struct buf *out)
 	changelog_writer_free(c);
 }
 
-static void the_tail_gives_the_same_end_or_none(void **state)
+static void the_tail_gives_the_same_end_or_none(void **)
 {
 	struct buf all = BUF_INIT(1 << 20);
 	struct changelog_reader_extent x, y;
@@ -309,7 +305,6 @@ static void the_tail_gives_the_same_end_or_none(void **state)
 	size_t measured = 0;
 	int fd;
 
-	(void)state;
 	write_with_markers(&all);
 	fd = put(all.data, all.len);
 	for (size_t size = all.len; size >= CHANGELOG_FORMAT_HEAD; size--) {
@@ -338,13 +333,12 @@ struct remote {
 	unsigned calls, failing_call;
 };
 
-static int read_remote(struct store *s, const char *name,
+static int read_remote(struct store *s, const char *,
                        struct store_reader *r, struct err *e)
 {
 	struct remote *remote = (struct remote *)s;
 	size_t n = 1 + draw(200);
 
-	(void)name;
 	if (++remote->calls == remote->failing_call)
 		return err_set(e, ERR_REMOTE, "connection lost");
 	r->size = remote->len;
@@ -356,9 +350,8 @@ static int read_remote(struct store *s, const char *name,
 
 static const struct store_ops remote_ops = { .read = read_remote };
 
-static void a_remote_file_has_the_same_extent(void **state)
+static void a_remote_file_has_the_same_extent(void **)
 {
-	(void)state;
 	for (size_t at = CHANGELOG_FORMAT_HEAD; at < file.len; at++) {
 		const char damage = (char)draw(2);
 		struct remote remote = { .store.ops = &remote_ops,
@@ -382,12 +375,11 @@ static void a_remote_file_has_the_same_extent(void **state)
 	}
 }
 
-static void a_failed_download_is_not_the_end(void **state)
+static void a_failed_download_is_not_the_end(void **)
 {
 	struct remote remote = { .store.ops = &remote_ops, .len = file.len };
 	int rc;
 
-	(void)state;
 	do {
 		struct changelog_reader_input in = { .name = "log" };
 		struct changelog_reader_item it;
@@ -477,7 +469,7 @@ static int read_made(const struct made *m, size_t n, uint64_t last,
 
 enum { ROW = CHANGELOG_FORMAT_ROW, KEY = REVISION_BYTES };
 
-static void rejects_invalid_records(void **state)
+static void rejects_invalid_records(void **)
 {
 	static const struct {
 		struct made m[2];
@@ -506,7 +498,6 @@ static void rejects_invalid_records(void **state)
 	static const struct made good = { ROW, KEY, 11, 0, 1 };
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(read_made(&good, 1, 11, 0, &e), 0);
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		assert_int_equal(read_made(bad[i].m, bad[i].n, bad[i].last,
@@ -523,7 +514,7 @@ static void rejects_invalid_records(void **state)
 	"8UAWX40Q2P2LM0"
 
 /* Only recipients can read the records; the headers need no key. */
-static void decrypts_with_a_key(void **state)
+static void decrypts_with_a_key(void **)
 {
 	const struct changelog_writer_options o = {
 		.dir = directory, .node = "secret", .recipients = PUBLIC,
@@ -538,7 +529,6 @@ static void decrypts_with_a_key(void **state)
 	struct err e = ERR_INIT;
 	int fd;
 
-	(void)state;
 	assert_int_equal(changelog_writer_new(&out, &o, 0, NOW, &e), 0);
 	for (; r.main < 4; r.main++) {
 		assert_int_equal(
@@ -576,14 +566,13 @@ static void decrypts_with_a_key(void **state)
 	(void)close(fd);
 }
 
-static void checks_the_file_header(void **state)
+static void checks_the_file_header(void **)
 {
 	struct changelog_reader *c = NULL;
 	struct err e = ERR_INIT;
 	char text[CHANGELOG_FORMAT_HEAD + 1] = "nodes:";
 	int fd = put(text, CHANGELOG_FORMAT_HEAD);
 
-	(void)state;
 	assert_int_equal(changelog_reader_open(&c, CHANGELOG_READER_FD(fd),
 	                                       NULL, &e), -1);
 	assert_int_equal(e.kind, ERR_FORM);

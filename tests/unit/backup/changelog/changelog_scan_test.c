@@ -70,9 +70,8 @@ static int teardown(void **state)
 	return tempdir_remove(state);
 }
 
-static enum keyspace_keep keep(const void *arg, const struct record *r)
+static enum keyspace_keep keep(const void *, const struct record *r)
 {
-	(void)arg;
 	filtered++;
 	return r->key[1] == 'k' ? KEYSPACE_ROW : KEYSPACE_DROP;
 }
@@ -81,13 +80,11 @@ struct seen {
 	uint64_t last, count, stop_at;
 };
 
-static int take(void *arg, const struct changelog_reader_item *it,
-                struct err *e)
+static int take(void *arg, const struct changelog_reader_item *it, struct err *)
 {
 	struct seen *seen = arg;
 	struct record r;
 
-	(void)e;
 	assert_true(record_parse(&r, it->value, it->len));
 	assert_int_equal(r.mod_revision, it->revision.main);
 	assert_true(it->revision.main > seen->last);
@@ -108,38 +105,35 @@ static void read_file(struct changelog_scan *s, unsigned i, unsigned expected)
 	assert_int_equal(s->reached, (i + 1) * ROWS);
 }
 
-static void skips_all_but_the_first_row_of_a_directory(void **state)
+static void skips_all_but_the_first_row_of_a_directory(void **)
 {
 	static const unsigned order[] = { 0, 1, 2, 4, 3, 4, 5, 5, 0 };
 	struct changelog_scan s = { .filter.keep = keep };
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(order); i++)
 		read_file(&s, order[i], ROWS / 3 + 1);
 	changelog_scan_close(&s);
 }
 
-static void filters_only_between_the_revisions(void **state)
+static void filters_only_between_the_revisions(void **)
 {
 	struct changelog_scan s = {
 		.filter.keep = keep,
 		.filter_after = ROWS, .filter_before = 2 * ROWS + 1,
 	};
 
-	(void)state;
 	read_file(&s, 0, ROWS);
 	read_file(&s, 1, ROWS / 3 + 1);
 	read_file(&s, 2, ROWS);
 	changelog_scan_close(&s);
 }
 
-static void reads_ahead_up_to_a_limit(void **state)
+static void reads_ahead_up_to_a_limit(void **)
 {
 	struct changelog_scan s = { .filter.keep = keep };
 	struct err e = ERR_INIT;
 	cpu_set_t cpus;
 
-	(void)state;
 	if (sched_getaffinity(0, sizeof(cpus), &cpus) < 0 ||
 	    CPU_COUNT(&cpus) < 2)
 		skip();
@@ -154,14 +148,13 @@ static void reads_ahead_up_to_a_limit(void **state)
 	changelog_scan_close(&s);
 }
 
-static void stops_early_and_fails_only_when_a_file_is_due(void **state)
+static void stops_early_and_fails_only_when_a_file_is_due(void **)
 {
 	const struct changelog_reader_input two[] = { files[0], { .fd = -1 } };
 	struct changelog_scan s = { .filter.keep = keep };
 	struct seen seen = { .stop_at = 2 };
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(changelog_scan_open(&s, two, 2, &e), 0);
 	assert_int_equal(changelog_scan_rows(&s, 2, ROWS, take, &seen, &e), 1);
 	assert_int_equal(s.reached, 8);

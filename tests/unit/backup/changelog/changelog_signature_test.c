@@ -184,12 +184,11 @@ static void forge(struct buf *file)
 	}
 }
 
-static void changed_sections_give_no_other_rows_times_or_ends(void **state)
+static void changed_sections_give_no_other_rows_times_or_ends(void **)
 {
 	static struct view real, v;
 	unsigned refused = 0;
 
-	(void)state;
 	look(&genuine, name, &real);
 	assert_true(real.count > SECTIONS / 2 && real.has_end && real.has_tail);
 	assert_int_equal(real.tail.size, genuine.len);
@@ -210,7 +209,7 @@ static void changed_sections_give_no_other_rows_times_or_ends(void **state)
 	assert_true(refused > TRIALS / 4);
 }
 
-static void an_added_heartbeat_does_not_extend_the_log(void **state)
+static void an_added_heartbeat_does_not_extend_the_log(void **)
 {
 	AUTO(buf_close) struct buf file = BUF_INIT(genuine.max);
 	const char *signature =
@@ -218,7 +217,6 @@ static void an_added_heartbeat_does_not_extend_the_log(void **state)
 	unsigned char header[CHANGELOG_FORMAT_SECTION];
 	static struct view v;
 
-	(void)state;
 	look(&genuine, name, &v);
 	changelog_format_put_section(&(struct changelog_format_section){
 		.len = AGE_CRYPT_SIGNATURE, .time_ms = v.end.end_ms + 5000,
@@ -244,12 +242,11 @@ static void assert_refused(const struct buf *file, const char *as,
 	assert_non_null(strstr(e.text, reason));
 }
 
-static void other_writers_names_and_headers_are_refused(void **state)
+static void other_writers_names_and_headers_are_refused(void **)
 {
 	AUTO(buf_close) struct buf file = BUF_INIT(genuine.max);
 	struct changelog_format_head head;
 
-	(void)state;
 	assert_refused(&genuine, "other.changes", "was renamed from");
 	write_log(NULL, &file);
 	assert_refused(&file, name, "is not signed");

@@ -54,7 +54,7 @@ static int row(struct changelog_writer *c, uint64_t main, uint64_t sub,
 /* Decode the section at *at and advance *at past it. */
 static struct changelog_format_section section(const struct buf *b, size_t *at)
 {
-	struct changelog_format_section s = { 0 };
+	struct changelog_format_section s = {};
 	const unsigned char *p = (const unsigned char *)b->data + *at;
 
 	assert_true(b->len >= *at + CHANGELOG_FORMAT_SECTION);
@@ -66,17 +66,16 @@ static struct changelog_format_section section(const struct buf *b, size_t *at)
 	return s;
 }
 
-static void writes_sections(void **state)
+static void writes_sections(void **)
 {
 	struct changelog_writer *c = make(100);
 	struct buf b = BUF_INIT(1 << 20);
-	struct changelog_format_head h = { 0 };
+	struct changelog_format_head h = {};
 	struct changelog_format_section s;
 	struct err e = ERR_INIT;
 	size_t at = CHANGELOG_FORMAT_HEAD;
 	uint32_t crc;
 
-	(void)state;
 	assert_string_equal(changelog_writer_name(c),
 	                    "20261224T143233Z-master-1-r000000000101.changes");
 	assert_int_equal(changelog_writer_revision(c, &crc), 100);
@@ -109,12 +108,11 @@ static void writes_sections(void **state)
 	changelog_writer_free(c);
 }
 
-static void refuses_a_gap(void **state)
+static void refuses_a_gap(void **)
 {
 	struct changelog_writer *c = make(200);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(row(c, 202, 0, "", &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	assert_string_equal(ERR_TEXT(&e),
@@ -140,7 +138,7 @@ static uint64_t late_at(int fd, int64_t time_ms)
 	return late.last;
 }
 
-static void marks_late_changes(void **state)
+static void marks_late_changes(void **)
 {
 	struct changelog_writer *c = make(400);
 	int fd = openat(directory, changelog_writer_name(c),
@@ -150,7 +148,6 @@ static void marks_late_changes(void **state)
 	struct changelog_reader_item it;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(changelog_writer_late(c, NOW - 700, &e), 0);
 	/* A crash here keeps both the CRC and the earliest time. */
 	assert_int_equal(measure_fd(fd, &x, &e), 0);
@@ -197,12 +194,11 @@ static int64_t chain_end_ms(uint64_t last)
 	return until_ms;
 }
 
-static void a_chain_does_not_cover_the_arrival_of_a_backlog(void **state)
+static void a_chain_does_not_cover_the_arrival_of_a_backlog(void **)
 {
 	struct changelog_writer *c = make(500);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(changelog_writer_late(c, NOW - 700, &e), 0);
 	assert_int_equal(row(c, 501, 0, "a", &e), 0);
 	assert_int_equal(changelog_writer_section(c, NOW + 5, &e), 0);
@@ -213,11 +209,10 @@ static void a_chain_does_not_cover_the_arrival_of_a_backlog(void **state)
 }
 
 /* The writer starts twice within one second. */
-static void avoids_a_taken_name(void **state)
+static void avoids_a_taken_name(void **)
 {
 	struct changelog_writer *a = make(300), *b = make(300);
 
-	(void)state;
 	assert_string_equal(changelog_writer_name(b),
 	                    "20261224T143234Z-master-1-r000000000301.changes");
 	changelog_writer_free(a);

@@ -36,11 +36,10 @@ static struct catalog_entry *snapshot_at(uint64_t revision)
 }
 
 /* The tests edit the catalog before they read the change logs. */
-static int setup(void **state)
+static int setup(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	points = (struct recovery_points)RECOVERY_POINTS_INIT;
 	if (local_store_open(&store, SAMPLES, &e) < 0 ||
 	    catalog_read(&catalog, store, &e) < 0)
@@ -51,9 +50,8 @@ static int setup(void **state)
 	return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-	(void)state;
 	recovery_points_clear(&points);
 	catalog_clear(&catalog);
 	store_close(store);
@@ -90,9 +88,8 @@ static const struct catalog_entry *base_for(uint64_t revision,
 	return base;
 }
 
-static void starts_at_the_closest_snapshot_of_the_timeline(void **state)
+static void starts_at_the_closest_snapshot_of_the_timeline(void **)
 {
-	(void)state;
 	assert_ptr_equal(base_for(8, at_2->name), at_2);
 	assert_ptr_equal(base_for(9, at_2->name), at_9);
 	assert_ptr_equal(base_for(10, NULL), at_9);
@@ -102,16 +99,14 @@ static void starts_at_the_closest_snapshot_of_the_timeline(void **state)
 	assert_null(base_for(8, NULL));         /* on both timelines */
 }
 
-static void ignores_a_snapshot_of_another_cluster(void **state)
+static void ignores_a_snapshot_of_another_cluster(void **)
 {
-	(void)state;
 	at_9->cluster_id = at_2->cluster_id + 1;
 	assert_ptr_equal(base_for(10, at_2->name), at_2);
 }
 
-static void prefers_a_verified_snapshot_and_skips_a_damaged_one(void **state)
+static void prefers_a_verified_snapshot_and_skips_a_damaged_one(void **)
 {
-	(void)state;
 	at_9->verdict = VERDICT_UNPROVEN;
 	assert_ptr_equal(base_for(10, NULL), at_2);
 	at_2->verdict = VERDICT_DAMAGED;
@@ -120,11 +115,10 @@ static void prefers_a_verified_snapshot_and_skips_a_damaged_one(void **state)
 	assert_null(base_for(10, NULL));
 }
 
-static void a_window_starts_at_a_usable_snapshot(void **state)
+static void a_window_starts_at_a_usable_snapshot(void **)
 {
 	struct recovery_points_spans spans;
 
-	(void)state;
 	read_change_logs();
 	recovery_points_spans(&points, &spans);
 	assert_int_equal(spans.count, 2);
@@ -155,11 +149,10 @@ static struct changelog_verify verify_from(const struct catalog_entry *base)
 	return result;
 }
 
-static void verifies_the_log_by_the_next_snapshots_hash(void **state)
+static void verifies_the_log_by_the_next_snapshots_hash(void **)
 {
 	struct changelog_verify result = verify_from(at_2);
 
-	(void)state;
 	assert_int_equal(result.result, MANIFEST_OK);
 	assert_true(result.compared);
 	assert_int_equal(result.revisions, 7);
@@ -170,11 +163,10 @@ static void verifies_the_log_by_the_next_snapshots_hash(void **state)
 	assert_non_null(strstr(result.note, "does not reproduce"));
 }
 
-static void claims_no_comparison_without_a_next_snapshot(void **state)
+static void claims_no_comparison_without_a_next_snapshot(void **)
 {
 	struct changelog_verify result = verify_from(restored_at_3);
 
-	(void)state;
 	assert_int_equal(result.result, MANIFEST_OK);
 	assert_false(result.compared);
 	assert_int_equal(result.revisions, 5);
@@ -198,12 +190,11 @@ static int check_beside_unsigned(const char *name)
 	                                      true, &e);
 }
 
-static void an_unsigned_log_counts_only_until_it_is_pruned(void **state)
+static void an_unsigned_log_counts_only_until_it_is_pruned(void **)
 {
 	const char *present = "20261226T175238Z-n1-r000000000004.changes";
 	const char *pruned = "20261226T175239Z-n1-r000000000004.changes";
 
-	(void)state;
 	read_change_logs();
 	assert_int_equal(check_beside_unsigned(present), -1);
 	assert_int_equal(check_beside_unsigned(pruned), 0);

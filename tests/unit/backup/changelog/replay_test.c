@@ -99,14 +99,13 @@ static int replay(const int *fds, size_t n, uint64_t revision,
 	return rc;
 }
 
-static void continues_the_snapshot(void **state)
+static void continues_the_snapshot(void **)
 {
 	struct db_check_summary before, sum;
 	struct err e = ERR_INIT;
 	struct changelog_writer *c = begin("a", from, 0);
 	int fds[2];
 
-	(void)state;
 	row(c, from + 1, "new", 1, 0);
 	row(c, from + 2, "new", 0, 0);
 	fds[0] = end(c);
@@ -140,14 +139,13 @@ static void continues_the_snapshot(void **state)
 	(void)close(fds[1]);
 }
 
-static void refuses_another_history(void **state)
+static void refuses_another_history(void **)
 {
 	struct db_check_summary sum;
 	struct err e = ERR_INIT;
 	struct changelog_writer *c = begin("b", from, 12345);
 	int fd;
 
-	(void)state;
 	row(c, from + 1, "new", 1, 0);
 	fd = end(c);
 	assert_int_equal(replay(&fd, 1, from + 1, &sum, &e), -1);
@@ -157,14 +155,13 @@ static void refuses_another_history(void **state)
 }
 
 /* The log overlaps the snapshot, but has another row at its last revision. */
-static void refuses_other_rows_in_the_overlap(void **state)
+static void refuses_other_rows_in_the_overlap(void **)
 {
 	struct db_check_summary sum;
 	struct err e = ERR_INIT;
 	struct changelog_writer *c = begin("c", from - 1, 0);
 	int fd;
 
-	(void)state;
 	row(c, from, "other", 1, 0);
 	row(c, from + 1, "new", 1, 0);
 	fd = end(c);
@@ -175,7 +172,7 @@ static void refuses_other_rows_in_the_overlap(void **state)
 }
 
 /* Look up times and revisions in the files of the first test. */
-static void finds_points_in_time(void **state)
+static void finds_points_in_time(void **)
 {
 	struct changelog_index l = CHANGELOG_INDEX_INIT;
 	struct changelog_index_point p = CHANGELOG_INDEX_POINT_INIT;
@@ -185,7 +182,6 @@ static void finds_points_in_time(void **state)
 	struct changelog_reader_input *files;
 	size_t n;
 
-	(void)state;
 	assert_int_equal(local_store_open(&s, tempdir, &e), 0);
 	assert_int_equal(changelog_index_read(&l, s, &e), 0);
 	assert_int_equal(l.count, 2);
@@ -221,14 +217,13 @@ static void finds_points_in_time(void **state)
 }
 
 /* Two intact files of one chain, with a revision missing between them. */
-static void detects_a_missing_file(void **state)
+static void detects_a_missing_file(void **)
 {
 	const struct changelog_index_chain *chain;
 	struct changelog_index l = CHANGELOG_INDEX_INIT;
 	struct store *s = NULL;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (uint64_t after = from; after <= from + 2; after += 2) {
 		struct changelog_writer *c = begin("gap", after, 0);
 
@@ -278,12 +273,11 @@ static int open_view(uint64_t revision, struct err *e)
 }
 
 /* This test replaces the base with a compacted one, so it runs last. */
-static void unfinished_compaction_counts(void **state)
+static void unfinished_compaction_counts(void **)
 {
 	struct db_check_summary sum;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	tree_close(&base);
 	(void)close(base_fd);
 	base_fd = dbfile_load("hk-3.5.30-1");

@@ -44,12 +44,11 @@ static void assert_mode(const char *name, mode_t want)
 
 #define LOG "0000000000000000-0000000000000000.wal"
 
-static void a_data_dir_appears_atomically(void **state)
+static void a_data_dir_appears_atomically(void **)
 {
 	struct data_dir_layout l = DATA_DIR_LAYOUT_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	build(&l, tempdir_path("one"), NULL);
 	assert_false(exists("one"));
 	assert_int_equal(data_dir_layout_publish(&l, &e), 0);
@@ -62,11 +61,10 @@ static void a_data_dir_appears_atomically(void **state)
 	                   "0000000000000001.snap"));
 }
 
-static void an_unpublished_dir_is_removed(void **state)
+static void an_unpublished_dir_is_removed(void **)
 {
 	struct data_dir_layout l = DATA_DIR_LAYOUT_INIT;
 
-	(void)state;
 	build(&l, tempdir_path("two"), NULL);
 	data_dir_layout_close(&l);
 	assert_false(exists("two"));
@@ -74,14 +72,13 @@ static void an_unpublished_dir_is_removed(void **state)
 }
 
 /* etcd must not be able to start before the WAL is in place. */
-static void a_separate_wal_is_published_before_the_database(void **state)
+static void a_separate_wal_is_published_before_the_database(void **)
 {
 	struct data_dir_layout l = DATA_DIR_LAYOUT_INIT,
 			       again = DATA_DIR_LAYOUT_INIT;
 	struct err e = ERR_INIT;
 	char data[128], wal[128];
 
-	(void)state;
 	(void)strcpy(data, tempdir_path("data"));
 	(void)strcpy(wal, tempdir_path("log"));
 	build(&l, data, wal);
@@ -102,12 +99,11 @@ static void a_separate_wal_is_published_before_the_database(void **state)
 	assert_false(exists("data/member/wal"));
 }
 
-static void a_dir_with_files_is_left_alone(void **state)
+static void a_dir_with_files_is_left_alone(void **)
 {
 	struct data_dir_layout l = DATA_DIR_LAYOUT_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(mkdir(tempdir_path("full"), 0700), 0);
 	assert_int_equal(mkdir(tempdir_path("full/member"), 0700), 0);
 	assert_int_equal(

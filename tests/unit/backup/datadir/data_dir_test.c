@@ -166,9 +166,8 @@ static int teardown(void **state)
 	return chdir(source_dir) < 0 ? -1 : tempdir_remove(state);
 }
 
-static int reset(void **state)
+static int reset(void **)
 {
-	(void)state;
 	options = (struct data_dir_options){
 		.notice = note, .data_dir = "data", .name = "a", .token = "t",
 		.initial_cluster = ONE, .peer_urls = "http://a:2380",
@@ -183,14 +182,13 @@ static int reset(void **state)
 
 /* ---- damaged sources ---- */
 
-static void every_way_of_copying_checks_the_digest(void **state)
+static void every_way_of_copying_checks_the_digest(void **)
 {
 	static const char *const files[][2] = {
 		{ "good.db", "digest.db" },
 		{ "good.tar.zst", "digest.tar.zst" },
 	};
 
-	(void)state;
 	for (int i = 0; i < 4; i++) {
 		options.compact = export_options.compact = i / 2;
 		make(files[i % 2][0], ERR_NONE, "");
@@ -210,9 +208,8 @@ static struct db_check_summary summary_of(const char *file)
 	return sum;
 }
 
-static void a_known_status_hash_replaces_the_digest(void **state)
+static void a_known_status_hash_replaces_the_digest(void **)
 {
-	(void)state;
 	options.status_hash = summary_of("bare.db").status_hash;
 	make("digest.tar.zst", ERR_NONE, "");
 	options.status_hash++;
@@ -220,44 +217,39 @@ static void a_known_status_hash_replaces_the_digest(void **state)
 	make("good.db", ERR_CORRUPT, "status hash");
 }
 
-static void damaged_pages_are_found_without_a_digest(void **state)
+static void damaged_pages_are_found_without_a_digest(void **)
 {
-	(void)state;
 	options.skip_hash_check = true;
 	make("pages.db", ERR_CORRUPT, "page");
 	options.compact = true;
 	make("pages.db", ERR_CORRUPT, "page");
 }
 
-static void a_missing_digest_must_be_accepted(void **state)
+static void a_missing_digest_must_be_accepted(void **)
 {
-	(void)state;
 	make("bare.db", ERR_REFUSED, "has no trailing digest");
 	export("bare.db", ERR_REFUSED, "has no trailing digest");
 	options.skip_hash_check = true;
 	make("bare.db", ERR_NONE, "the database has no digest");
 }
 
-static void the_end_of_an_archive_must_be_intact(void **state)
+static void the_end_of_an_archive_must_be_intact(void **)
 {
-	(void)state;
 	shell("head -c -3 good.tar.zst >cut.tar.zst");
 	make("cut.tar.zst", ERR_CORRUPT, "cut.tar.zst");
 }
 
-static void refuses_the_database_of_a_running_etcd(void **state)
+static void refuses_the_database_of_a_running_etcd(void **)
 {
 	int fd = open("good.db", O_RDONLY | O_CLOEXEC);
 
-	(void)state;
 	assert_int_equal(flock(fd, LOCK_EX), 0);
 	make("good.db", ERR_BUSY, "is in use by another process");
 	(void)close(fd);
 }
 
-static void a_members_database_must_be_complete(void **state)
+static void a_members_database_must_be_complete(void **)
 {
-	(void)state;
 	make("good.db", ERR_NONE, "");
 	shell("mv data own");
 	options.skip_hash_check = true;
@@ -292,9 +284,8 @@ static void query(const char *file, const char *command, enum err_kind kind,
 	expect(kind, text);
 }
 
-static void a_query_checks_its_database(void **state)
+static void a_query_checks_its_database(void **)
 {
-	(void)state;
 	query("good.db", "true", ERR_NONE, "");
 	query("digest.db", "true", ERR_CORRUPT, "digest mismatch");
 	query("digest.tar.zst", "true", ERR_CORRUPT, "digest mismatch");
@@ -311,11 +302,10 @@ static uint64_t cluster_id_of(const char *file)
 	return made.cluster_id;
 }
 
-static void members_with_different_data_reject_each_other(void **state)
+static void members_with_different_data_reject_each_other(void **)
 {
 	uint64_t id;
 
-	(void)state;
 	assert_int_equal(cluster_id_of("good.db"), cluster_id_of("au.db"));
 	options.initial_cluster = ONE ",b=http://b:2380";
 	id = cluster_id_of("good.db");
@@ -331,9 +321,8 @@ static void members_with_different_data_reject_each_other(void **state)
 	assert_int_not_equal(cluster_id_of("al.db"), id);
 }
 
-static void a_bump_must_be_marked_as_compacted(void **state)
+static void a_bump_must_be_marked_as_compacted(void **)
 {
-	(void)state;
 	options.mark_compacted = true;
 	make("good.db", ERR_USAGE, "must be used together");
 	options.bump_revision = 100;
@@ -351,13 +340,12 @@ static void a_bump_must_be_marked_as_compacted(void **state)
 	assert_int_equal(exported.hash_kv, made.hash_kv);
 }
 
-static void members_get_the_same_safe_revision(void **state)
+static void members_get_the_same_safe_revision(void **)
 {
 	static const char *const invalid[] = { "", "10m", "-1", "1000000000" };
 	const uint64_t day = UINT64_C(8640000000);
 	uint64_t cluster_id;
 
-	(void)state;
 	options.initial_cluster = THREE;
 	options.token = "t";
 	options.safe_revision = "now";
@@ -390,9 +378,8 @@ static void members_get_the_same_safe_revision(void **state)
 	make("good.db", ERR_USAGE, "cannot be combined");
 }
 
-static void a_falling_revision_causes_a_warning(void **state)
+static void a_falling_revision_causes_a_warning(void **)
 {
-	(void)state;
 	make("good.db", ERR_NONE, "the revision is not bumped");
 	options.target.revision = 20;
 	make("changes/latest", ERR_NONE, "goes back to 20");
@@ -404,12 +391,11 @@ static void a_falling_revision_causes_a_warning(void **state)
 	assert_null(strstr(messages, "-revision"));
 }
 
-static void each_restore_starts_above_the_previous_one(void **state)
+static void each_restore_starts_above_the_previous_one(void **)
 {
 	struct revision_bump b = revision_bump_now();
 	uint64_t served = 0;
 
-	(void)state;
 	/* Alternate between the first timeline and the current one. */
 	for (int i = 0; i < 4; i++, b.time_s += 60) {
 		uint64_t revision = i % 2 == 0 ? REVISION : served - 10;
@@ -425,12 +411,11 @@ static void each_restore_starts_above_the_previous_one(void **state)
 	assert_true(revision_bump_amount(&b, REVISION) > served);
 }
 
-static void a_bump_leaves_no_history_to_compact(void **state)
+static void a_bump_leaves_no_history_to_compact(void **)
 {
 	struct db_check_summary sum = summary_of("bare.db");
 	const uint64_t keys = sum.rows.served_keys;
 
-	(void)state;
 	assert_true(sum.rows.rows > keys && sum.rows.tombstones > 0);
 	options.bump_revision = options.mark_compacted = true;
 	options.skip_hash_check = true;
@@ -447,18 +432,16 @@ static void a_bump_leaves_no_history_to_compact(void **state)
 	}
 }
 
-static void refuses_a_server_that_cannot_read_the_data(void **state)
+static void refuses_a_server_that_cannot_read_the_data(void **)
 {
-	(void)state;
 	options.server_version = "3.5";
 	make("snap-3.6.14.db", ERR_NONE, "does not support this downgrade");
 	options.server_version = "3.3";
 	make("good.db", ERR_REFUSED, "etcd 3.3 cannot start");
 }
 
-static void warns_of_a_cluster_that_would_not_work(void **state)
+static void warns_of_a_cluster_that_would_not_work(void **)
 {
-	(void)state;
 	make("al.db", ERR_NONE, "the NOSPACE alarm is kept");
 	options.quota_bytes = made.size_bytes;
 	make("al.db", ERR_NONE, "etcd rejects writes at its quota");
@@ -470,12 +453,11 @@ static void warns_of_a_cluster_that_would_not_work(void **state)
 	assert_null(strstr(messages, "split brain"));
 }
 
-static void members_without_a_token_form_one_new_cluster(void **state)
+static void members_without_a_token_form_one_new_cluster(void **)
 {
 	char now[32], earlier[32];
 	uint64_t id, member;
 
-	(void)state;
 	(void)snprintf(now, sizeof(now), "%lld", (long long)time(NULL));
 	(void)snprintf(earlier, sizeof(earlier), "%lld", atoll(now) - 1);
 	options.token = NULL;
@@ -508,9 +490,8 @@ static void members_without_a_token_form_one_new_cluster(void **state)
 
 /* ---- exports ---- */
 
-static void an_export_clears_alarms_only_on_request(void **state)
+static void an_export_clears_alarms_only_on_request(void **)
 {
-	(void)state;
 	export("al.db", ERR_NONE, "");
 	make("out.db", ERR_NONE, "NOSPACE");
 	export_options.clear_alarms = true;
@@ -520,13 +501,12 @@ static void an_export_clears_alarms_only_on_request(void **state)
 }
 
 /* Runs a command while the export is being written. */
-static int interfere(void *command, const struct keyspace *v, struct err *why)
+static int interfere(void *command, const struct keyspace *, struct err *why)
 {
-	(void)v;
 	return system(command) == 0 ? 0 : err_set(why, ERR_REFUSED, "rejected");
 }
 
-static void an_export_is_checked_before_it_is_published(void **state)
+static void an_export_is_checked_before_it_is_published(void **)
 {
 	static char reject[] = "false";
 	static char replace[] = "for f in .out.db* out.db?*; do "
@@ -534,7 +514,6 @@ static void an_export_is_checked_before_it_is_published(void **state)
 	static char damage[] = "for f in .out.db* out.db?*; do if [ -f $f ]; "
 		"then dd if=pages.db of=$f conv=notrunc status=none; fi; done";
 
-	(void)state;
 	export_options.check = interfere;
 	export_options.arg = reject;
 	export("good.db", ERR_REFUSED, "rejected");
@@ -544,11 +523,10 @@ static void an_export_is_checked_before_it_is_published(void **state)
 	export("good.db", ERR_BUSY, "another process is writing");
 }
 
-static void an_export_replaces_no_file(void **state)
+static void an_export_replaces_no_file(void **)
 {
 	static char create[] = "echo mine >out.db";
 
-	(void)state;
 	(void)unlink("out.db");
 	export_options.backup = *find("good.db");
 	export_options.check = interfere;
@@ -575,12 +553,11 @@ static void expect_revision(const char *file, struct pitr target,
 	assert_int_equal(exported.revision, revision);
 }
 
-static void reaches_exactly_the_target(void **state)
+static void reaches_exactly_the_target(void **)
 {
-	(void)state;
-	expect_revision("changes/" BASE, (struct pitr){ 0 }, 1);
+	expect_revision("changes/" BASE, (struct pitr){}, 1);
 	expect_revision("changes/" BASE, (struct pitr){ .revision = 21 }, 21);
-	expect_revision("changes/latest", (struct pitr){ 0 }, 32);
+	expect_revision("changes/latest", (struct pitr){}, 32);
 	expect_revision("changes/latest",
 	                (struct pitr){ .at = "2026-12-26T15:53:04Z" }, 27);
 	expect_revision("good.db", (struct pitr){ .revision = REVISION },
@@ -603,12 +580,11 @@ static uint64_t expect_fork(const char *cause, uint64_t revision,
 	return f.cluster_id;
 }
 
-static void a_restore_records_its_fork(void **state)
+static void a_restore_records_its_fork(void **)
 {
 	uint64_t parent;
 	uint32_t hash;
 
-	(void)state;
 	make("changes/" BASE, ERR_NONE, "");
 	parent = expect_fork("data-dir", 1, 1);
 	assert_int_not_equal(parent, 0);
@@ -632,7 +608,7 @@ static void a_restore_records_its_fork(void **state)
 	assert_int_equal(made.hash_kv, hash);
 }
 
-static void a_packed_replay_is_checked_against_the_original(void **state)
+static void a_packed_replay_is_checked_against_the_original(void **)
 {
 	const struct verify_options o = { .spill_dir = ".",
 	                                  .is_replayed = true };
@@ -642,7 +618,6 @@ static void a_packed_replay_is_checked_against_the_original(void **state)
 	struct snapshot_file base;
 	char path[32];
 
-	(void)state;
 	assert_int_equal(pitr_open(&target, find("changes/latest"), NULL, note,
 	                           &base, &raw, &e), 0);
 	assert_int_equal(verify_file(raw, &o, &v, &e), 0);
@@ -668,9 +643,8 @@ static void a_packed_replay_is_checked_against_the_original(void **state)
 	(void)close(archive);
 }
 
-static void refuses_a_target_that_it_cannot_reach(void **state)
+static void refuses_a_target_that_it_cannot_reach(void **)
 {
-	(void)state;
 	export_options.target.revision = 33;
 	export("changes/latest", ERR_MISSING, "outside the recovery window");
 	export_options.target.revision = REVISION + 1;
@@ -685,16 +659,14 @@ static void refuses_a_target_that_it_cannot_reach(void **state)
 }
 
 /* The replay would give the damaged data a valid digest. */
-static void a_replay_checks_its_base(void **state)
+static void a_replay_checks_its_base(void **)
 {
-	(void)state;
 	export_options.target.revision = 7;
 	export("digest.db", ERR_CORRUPT, "digest mismatch");
 }
 
-static void a_damaged_change_log_ends_the_window(void **state)
+static void a_damaged_change_log_ends_the_window(void **)
 {
-	(void)state;
 	shell("cp -r changes damaged && printf xxxx | dd bs=1 seek=400 "
 	      "of=$(echo damaged/*.changes) conv=notrunc status=none");
 	export("damaged/latest", ERR_CORRUPT, "after revision 6 is damaged");
@@ -704,36 +676,33 @@ static void a_damaged_change_log_ends_the_window(void **state)
 	export("damaged/latest", ERR_MISSING, "outside the recovery window");
 }
 
-static void a_damaged_base_is_replaced_by_a_copy(void **state)
+static void a_damaged_base_is_replaced_by_a_copy(void **)
 {
-	(void)state;
 	shell("cp -r changes torn && printf xxxx | dd bs=1 seek=300 "
 	      "of=torn/" BASE " conv=notrunc status=none");
 	export("torn/latest", ERR_CORRUPT, BASE);
 	export_options.target.revision = 7;
 	export("torn/latest", ERR_CORRUPT, BASE);
 	shell("cp changes/" BASE " torn/copy.tar.zst");
-	expect_revision("torn/latest", (struct pitr){ 0 }, 32);
+	expect_revision("torn/latest", (struct pitr){}, 32);
 	expect_message(BASE);
 	expect_message("using torn/copy.tar.zst");
 }
 
-static void latest_is_a_snapshot_that_is_ahead_of_the_log(void **state)
+static void latest_is_a_snapshot_that_is_ahead_of_the_log(void **)
 {
-	(void)state;
 	shell("cp -r restored ahead && cd ahead && rm *175238Z* && "
 	      "truncate -s 300 *.changes");
-	expect_revision("ahead/latest", (struct pitr){ 0 }, 9);
+	expect_revision("ahead/latest", (struct pitr){}, 9);
 	shell("rm ahead/*.changes");
-	expect_revision("ahead/latest", (struct pitr){ 0 }, 9);
+	expect_revision("ahead/latest", (struct pitr){}, 9);
 	expect_revision("ahead/latest", (struct pitr){ .revision = 2 }, 2);
 	expect_revision("ahead/latest", (struct pitr){ .revision = 5 }, 5);
 }
 
 /* After a restore, revisions 3 to 8 exist on two timelines. */
-static void stays_on_one_timeline(void **state)
+static void stays_on_one_timeline(void **)
 {
-	(void)state;
 	expect_revision("restored/latest",
 	                (struct pitr){ .timeline = "0-c393a9c8" }, 10);
 	export_options.target = (struct pitr){ .revision = 6 };

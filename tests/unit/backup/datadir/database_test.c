@@ -79,7 +79,7 @@ static void encode(struct change *c, uint64_t created, uint64_t version,
 
 static void make_history(enum fault f)
 {
-	uint64_t created[KEYS] = { 0 }, version[KEYS] = { 0 };
+	uint64_t created[KEYS] = {}, version[KEYS] = {};
 	struct revision at = { .main = 1 };
 
 	for (size_t i = 0; i < ROWS; i++) {
@@ -263,9 +263,8 @@ static void write_files(unsigned seed, enum fault f)
 
 /* ---- the queries ---- */
 
-static enum keyspace_keep keep(const void *arg, const struct record *r)
+static enum keyspace_keep keep(const void *, const struct record *r)
 {
-	(void)arg;
 	if (r->key[1] == 'a')
 		return KEYSPACE_DROP;
 	return r->key[1] == 'b' ? KEYSPACE_KEY : KEYSPACE_ROW;
@@ -283,10 +282,8 @@ static void note_without_leases(const char *line)
 		note(line);
 }
 
-static int describe_row(void *out, const struct keyspace_row *row,
-                        struct err *unused)
+static int describe_row(void *out, const struct keyspace_row *row, struct err *)
 {
-	(void)unused;
 	if (row->key[1] != 'a')
 		buf_printf(out, "row %d.%d%s\n", (int)row->at.main,
 		           (int)row->at.sub, row->at.tombstone ? "t" : "");
@@ -420,7 +417,7 @@ static enum err_kind compare(uint64_t revision, enum fault f)
 	return kind;
 }
 
-static void streaming_changes_no_result(void **state)
+static void streaming_changes_no_result(void **)
 {
 	static const enum err_kind at_the_end[FAULTS] = {
 		[OTHER_ROW] = ERR_REFUSED, [OTHER_CRC] = ERR_REFUSED,
@@ -430,7 +427,6 @@ static void streaming_changes_no_result(void **state)
 	};
 	int fd;
 
-	(void)state;
 	STR_COPY(identity, tempdir_path("key"));
 	fd = open(identity, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	assert_int_equal(file_write_at(fd, SECRET, strlen(SECRET), 0), 0);

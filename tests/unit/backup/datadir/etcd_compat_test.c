@@ -8,7 +8,7 @@
 
 #include "backup/datadir/etcd_compat.h"
 
-static void versions_are_checked(void **state)
+static void versions_are_checked(void **)
 {
 	static const struct {
 		const char *storage, *cluster, *server;
@@ -34,7 +34,6 @@ static void versions_are_checked(void **state)
 		  "invalid etcd version '3.5.1-rc'" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		char warning[ETCD_COMPAT_TEXT] = "";
 		struct err e = ERR_INIT;

@@ -184,7 +184,7 @@ static uint64_t recover(struct pitr target)
 		assert_int_equal(system(after_listing), 0);
 		after_listing = NULL;
 	}
-	if (database_open(&d, &ref, &(struct keyspace_options){ 0 }, note,
+	if (database_open(&d, &ref, &(struct keyspace_options){}, note,
 	                  &e) == 0 && database_done(&d, &e) == 0) {
 		revision = d.view.revision;
 		assert_int_equal(d.view.count, revision - 1);
@@ -205,9 +205,8 @@ static uint64_t recover_at(int second)
 	return RECOVER(.at = at);
 }
 
-static int reset(void **state)
+static int reset(void **)
 {
-	(void)state;
 	return system("rm -f \"$TMPDIR\"/*.changes");
 }
 
@@ -241,9 +240,8 @@ static void nodes_fill_each_others_gaps(void **state)
 	}
 }
 
-static void logs_with_different_data_are_not_joined(void **state)
+static void logs_with_different_data_are_not_joined(void **)
 {
-	(void)state;
 	RECORD("a", 0, INTACT, OTHER_DATA, MISSING);
 	RECORD("b", 0, MISSING);
 	assert_int_equal(RECOVER(0), 0);
@@ -281,9 +279,8 @@ static void damage_is_no_loss_while_another_log_is_unread(void **state)
 	}
 }
 
-static void a_damaged_log_may_grow_after_the_listing(void **state)
+static void a_damaged_log_may_grow_after_the_listing(void **)
 {
-	(void)state;
 	RECORD("a", 0, INTACT, INTACT, SECTION);
 	RECORD("b", 0, INTACT);
 	/* Remove about half of a's last file, and one section of b's. */
@@ -323,9 +320,8 @@ static void a_wrong_clock_does_not_win_by_surviving(void **state)
 }
 
 /* The clock of a may have jumped after c stopped. */
-static void a_node_that_had_stopped_breaks_no_tie(void **state)
+static void a_node_that_had_stopped_breaks_no_tie(void **)
 {
-	(void)state;
 	RECORD("a", 8, INTACT);
 	RECORD("b", 0, INTACT);
 	RECORD("c", 8, INTACT, MISSING, MISSING);

@@ -20,7 +20,7 @@
 
 enum { DB = 777 * 4096 };
 
-static void packs_the_database_and_the_state(void **state)
+static void packs_the_database_and_the_state(void **)
 {
 	static char db[DB] = "new";
 	struct archive_in *a = NULL;
@@ -33,7 +33,6 @@ static void packs_the_database_and_the_state(void **state)
 	int whole = -1, seen = 0;
 	int fd = open(tempdir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
 
-	(void)state;
 	assert_int_equal(file_write_at(fd, db, sizeof(db), 0), 0);
 	buf_puts(&parts[TAR_ENTRY_STATE], "keys");
 	assert_int_equal(pitr_archive_make(parts, fd, &whole, &e), 0);
@@ -59,14 +58,13 @@ static void packs_the_database_and_the_state(void **state)
 	(void)close(fd);
 }
 
-static void a_relative_time_can_be_fixed(void **state)
+static void a_relative_time_can_be_fixed(void **)
 {
 	struct recovery_points_request first, second;
 	struct pitr m = { .at = "10m" };
 	char text[CLOCK_TEXT];
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(pitr_fix_time(&m, text, &e), 0);
 	assert_int_equal(pitr_request(&m, &first, &e), 0);
 	clock_pause(5);

@@ -29,7 +29,7 @@ static int64_t instant(const char *text)
 	return ms;
 }
 
-static void valid_times_survive_a_round_trip(void **state)
+static void valid_times_survive_a_round_trip(void **)
 {
 	static const char *const cases[][4] = {
 		{ "UTC", NOW, "14:32", "2026-12-24 14:32:00.000Z" },
@@ -86,7 +86,6 @@ static void valid_times_survive_a_round_trip(void **state)
 	struct err e = ERR_INIT;
 	int64_t ms;
 
-	(void)state;
 	assert_int_equal(instant(NOW), INT64_C(1798122753250));
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		set_zone(cases[i][0]);
@@ -100,7 +99,7 @@ static void valid_times_survive_a_round_trip(void **state)
 }
 
 /* Each of these is 2026-12-24T08:39:27Z, with the given milliseconds. */
-static void pasted_times_are_read(void **state)
+static void pasted_times_are_read(void **)
 {
 	static const struct {
 		const char *zone, *text;
@@ -150,7 +149,6 @@ static void pasted_times_are_read(void **state)
 	struct err e = ERR_INIT;
 	int64_t ms;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		set_zone(cases[i].zone);
 		if (time_parse(cases[i].text, instant(NOW), &ms, &e) < 0)
@@ -160,7 +158,7 @@ static void pasted_times_are_read(void **state)
 	}
 }
 
-static void doubtful_times_are_refused(void **state)
+static void doubtful_times_are_refused(void **)
 {
 	static const char *const cases[][4] = {
 		{ "UTC", NOW, "", "invalid time" },
@@ -227,7 +225,6 @@ static void doubtful_times_are_refused(void **state)
 	struct err e = ERR_INIT;
 	int64_t ms;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		set_zone(cases[i][0]);
 		if (time_parse(cases[i][2], instant(cases[i][1]), &ms,
@@ -239,7 +236,7 @@ static void doubtful_times_are_refused(void **state)
 	}
 }
 
-static void a_range_may_end_in_the_future(void **state)
+static void a_range_may_end_in_the_future(void **)
 {
 	static const char *const cases[][4] = {
 		{ NOW, "1h", "10m", "2026-12-24T14:22:33.250Z" },
@@ -255,7 +252,6 @@ static void a_range_may_end_in_the_future(void **state)
 	struct err e = ERR_INIT;
 	struct time_parse_range r;
 
-	(void)state;
 	set_zone("UTC");
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		if (time_parse_range(cases[i][1], cases[i][2],
@@ -296,7 +292,7 @@ static void check_formatters(int64_t ms, const char *zone, const char *other)
 	}
 }
 
-static void every_printed_time_is_read_back(void **state)
+static void every_printed_time_is_read_back(void **)
 {
 	/* Each zone has its DST changes of 2026, if any. */
 	static const char *const zones[][3] = {
@@ -315,7 +311,6 @@ static void every_printed_time_is_read_back(void **state)
 	};
 	unsigned short seed[3] = { 1, 2, 3 };
 
-	(void)state;
 	for (size_t i = 0; i < 200 * COUNT(zones); i++) {
 		const char *const *zone = zones[i % COUNT(zones)];
 		const char *other = zones[(size_t)nrand48(seed) %

@@ -32,7 +32,7 @@ static struct json *parse(const char *text)
 	return j;
 }
 
-static void differences_are_listed_by_path(void **state)
+static void differences_are_listed_by_path(void **)
 {
 	static const char *const cases[][3] = {
 		{ "{'a':1,'b':[1]}", "{'b':[1],'a':1,'c':null}", "+c " },
@@ -54,7 +54,6 @@ static void differences_are_listed_by_path(void **state)
 		  "[{'name':'x'},{'name':'x','v':2}]", "-+[1].v " },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct json *a = parse(cases[i][0]), *b = parse(cases[i][1]);
 		struct buf out = BUF_INIT(BUF_MAX_LINE);

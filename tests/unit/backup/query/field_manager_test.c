@@ -59,7 +59,7 @@ static const struct entry earlier[] = {
 	{ "a", 10, "ff" }, { "b", 20, "ff" }, { .manager = NULL },
 };
 
-static void the_entry_that_changed_names_the_writer(void **state)
+static void the_entry_that_changed_names_the_writer(void **)
 {
 	static const struct {
 		struct entry now[4];
@@ -74,7 +74,6 @@ static void the_entry_that_changed_names_the_writer(void **state)
 	};
 	static struct field_manager_list before, now;
 
-	(void)state;
 	read_entries(&before, earlier);
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const char *name;
@@ -85,7 +84,7 @@ static void the_entry_that_changed_names_the_writer(void **state)
 	}
 }
 
-static void handing_fields_back_after_a_revert_names_nobody(void **state)
+static void handing_fields_back_after_a_revert_names_nobody(void **)
 {
 	static const struct entry reverted[] = {
 		{ "a", 10, "f" }, { "b", 20, "ff" },
@@ -93,29 +92,26 @@ static void handing_fields_back_after_a_revert_names_nobody(void **state)
 	};
 	static struct field_manager_list before, now;
 
-	(void)state;
 	read_entries(&before, reverted);
 	read_entries(&now, earlier);
 	assert_null(field_manager_changed(&now, before.marks, before.count));
 }
 
-static void an_entry_from_before_the_log_names_nobody(void **state)
+static void an_entry_from_before_the_log_names_nobody(void **)
 {
 	static struct field_manager_list now;
 
-	(void)state;
 	read_entries(&now, earlier);
 	assert_string_equal(field_manager_since(&now, 19999), "b");
 	assert_null(field_manager_since(&now, 20000));
 }
 
-static void damaged_or_overlong_lists_stay_in_bounds(void **state)
+static void damaged_or_overlong_lists_stay_in_bounds(void **)
 {
 	static struct entry many[FIELD_MANAGER_ENTRIES + 2];
 	static struct field_manager_list l;
 	unsigned seed = 1;
 
-	(void)state;
 	for (size_t i = 0; i <= FIELD_MANAGER_ENTRIES; i++)
 		many[i] = earlier[0];
 	read_entries(&l, many);

@@ -45,22 +45,20 @@ static size_t compare(struct texts *t)
 	return t->reported;
 }
 
-static void only_changed_lines_are_reported(void **state)
+static void only_changed_lines_are_reported(void **)
 {
 	static struct texts t = {
 		.text = { "a\nb\nc\nd\ne\n", "x\nb\nc\ne\ny\n" },
 	};
 
-	(void)state;
 	assert_int_equal(compare(&t), 4);
 }
 
-static void random_texts_agree_without_the_reported_lines(void **state)
+static void random_texts_agree_without_the_reported_lines(void **)
 {
 	static struct texts t;
 	unsigned seed = 1;
 
-	(void)state;
 	for (int round = 0; round < 500; round++) {
 		(void)memset(&t, 0, sizeof(t));
 		for (int i = 0; i < 2; i++) {

@@ -9,7 +9,7 @@
 
 #include "backup/query/selector.h"
 
-static void kubectl_arguments_are_parsed(void **state)
+static void kubectl_arguments_are_parsed(void **)
 {
 	static const struct {
 		const char *args[3], *word, *name, *prefix;
@@ -20,7 +20,6 @@ static void kubectl_arguments_are_parsed(void **state)
 		{ { "/registry/pods/" }, "", NULL, "/registry/pods/" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct selector p;
 		struct err e = ERR_INIT;

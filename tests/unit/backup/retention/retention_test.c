@@ -64,13 +64,12 @@ static void expect(const struct retention_entry *r, bool keep, const char *why)
 	assert_int_equal(r->keep, keep);
 }
 
-static void without_rules_all_stay(void **state)
+static void without_rules_all_stay(void **)
 {
 	struct retention_entry v[50];
 	struct retention_rules p = { .at_least = 3 };
 	struct retention_sum sum;
 
-	(void)state;
 	series(v, 50, 100 * D);
 	v[7].verdict = VERDICT_DAMAGED;
 	sum = plan(v, 50, &p);
@@ -80,13 +79,12 @@ static void without_rules_all_stay(void **state)
 	expect(&v[49], true, "no retention rule is set");
 }
 
-static void counts_and_ages_apply_together(void **state)
+static void counts_and_ages_apply_together(void **)
 {
 	struct retention_entry v[20];
 	struct retention_rules p = { .at_least = 3 };
 	struct retention_sum sum;
 
-	(void)state;
 	p.count = 6;
 	p.age_ms = 72 * H * MS;
 	series(v, 20, 6 * H);
@@ -110,13 +108,12 @@ static void counts_and_ages_apply_together(void **state)
 	expect(&v[1], false, "beyond the 1 newest");
 }
 
-static void generations_keep_the_newest_of_each(void **state)
+static void generations_keep_the_newest_of_each(void **)
 {
 	struct retention_entry v[400];
 	struct retention_rules p = { .at_least = 3 };
 	struct retention_sum sum;
 
-	(void)state;
 	p.hourly = 5;
 	p.daily = 3;
 	p.weekly = 2;
@@ -149,12 +146,11 @@ static void generations_keep_the_newest_of_each(void **state)
 	       "beyond the 3 newest, not kept by a periodic rule");
 }
 
-static void pinned_and_foreign_stay(void **state)
+static void pinned_and_foreign_stay(void **)
 {
 	struct retention_entry v[6];
 	struct retention_rules p = { .at_least = 3 };
 
-	(void)state;
 	p.count = 1;
 	series(v, 6, D);
 	v[4].pinned = true;
@@ -169,12 +165,11 @@ static void pinned_and_foreign_stay(void **state)
 	expect(&v[3], true, "newest 3 verified");
 }
 
-static void exempt_files_stay_uncounted(void **state)
+static void exempt_files_stay_uncounted(void **)
 {
 	struct retention_entry v[6];
 	struct retention_rules p = { .at_least = 3 };
 
-	(void)state;
 	p.count = 1;
 	series(v, 6, D);
 	v[0].spared = "named";
@@ -189,13 +184,12 @@ static void exempt_files_stay_uncounted(void **state)
 	expect(&v[5], true, "of another cluster");
 }
 
-static void unverified_stay_until_replaced(void **state)
+static void unverified_stay_until_replaced(void **)
 {
 	struct retention_entry v[10];
 	struct retention_rules p = { .at_least = 3 };
 	struct retention_sum sum;
 
-	(void)state;
 	p.count = 3;
 	series(v, 10, 6 * H);
 	v[2] = doubtful(12 * H, VERDICT_UNPROVEN);
@@ -220,12 +214,11 @@ static void unverified_stay_until_replaced(void **state)
 	expect(&v[5], false, "diverged, older than 26h, with 1 newer verified");
 }
 
-static void deferred_snapshots_expire_and_displace_nothing(void **state)
+static void deferred_snapshots_expire_and_displace_nothing(void **)
 {
 	struct retention_rules p = { .at_least = 3, .age_ms = 6 * H * MS };
 	struct retention_entry v[43];
 
-	(void)state;
 	series(v, 43, H + 1);
 	for (size_t i = 0; i < 43; i++) {
 		v[i].verdict = VERDICT_UNPROVEN;
@@ -242,13 +235,12 @@ static void deferred_snapshots_expire_and_displace_nothing(void **state)
 		                 i < 6 || i == 10 || i == 20 || i == 34);
 }
 
-static void future_dates_are_not_counted(void **state)
+static void future_dates_are_not_counted(void **)
 {
 	struct retention_entry v[12];
 	struct retention_rules p = { .at_least = 3 };
 	struct retention_sum sum;
 
-	(void)state;
 	p.count = 2;
 	p.daily = 1;
 	series(v, 12, 6 * H);
@@ -266,14 +258,13 @@ static void future_dates_are_not_counted(void **state)
 	assert_int_equal(plan_at(1000, v, 12, &p).deleted, 0);
 }
 
-static void a_clock_jump_expires_nothing(void **state)
+static void a_clock_jump_expires_nothing(void **)
 {
 	struct retention_entry v[22];
 	struct retention_rules p = { .at_least = 3 };
 	int64_t now = NOW;
 	size_t left;
 
-	(void)state;
 	p.age_ms = 72 * H * MS;
 	series(v, 20, 6 * H);
 	assert_int_equal(plan(v, 13, &p).deleted, 0);
@@ -293,7 +284,7 @@ static void a_clock_jump_expires_nothing(void **state)
 	}
 }
 
-static void revision_outweighs_a_slow_clock(void **state)
+static void revision_outweighs_a_slow_clock(void **)
 {
 	struct retention_entry v[] = {
 		good(9 * D), good(8 * D), doubtful(20 * D, VERDICT_UNPROVEN),
@@ -301,19 +292,17 @@ static void revision_outweighs_a_slow_clock(void **state)
 	};
 	const struct retention_rules p = { .count = 1 };
 
-	(void)state;
 	for (size_t i = 0; i < 4; i++)
 		v[i].revision = i + 1;
 	assert_int_equal(plan(v, 4, &p).deleted, 1);
 	assert_false(v[0].keep);
 }
 
-static void one_second_is_one_snapshot(void **state)
+static void one_second_is_one_snapshot(void **)
 {
 	struct retention_entry v[6];
 	struct retention_rules p = { .at_least = 3 };
 
-	(void)state;
 	p.count = 1;
 	p.at_least = 2;
 	for (int i = 0; i < 6; i++)
@@ -323,14 +312,13 @@ static void one_second_is_one_snapshot(void **state)
 	assert_false(v[4].keep || v[5].keep);
 }
 
-static void rejects_negative_times(void **state)
+static void rejects_negative_times(void **)
 {
 	struct retention_entry v[2] = { good(0), good(0) };
 	struct retention_rules p = { .at_least = 3 };
 	struct retention_sum sum;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	p.age_ms = -1;
 	assert_int_equal(retention_plan(v, 1, &p, NOW, &sum, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
@@ -406,12 +394,11 @@ static void check_deleted(const struct retention_entry *v, size_t n, size_t i,
 		assert_true(now - v[i].time > RETENTION_SUSPECT_S);
 }
 
-static void random_plans_are_safe(void **state)
+static void random_plans_are_safe(void **)
 {
 	struct retention_entry v[MANY], left[MANY];
 	size_t deleted = 0, m;
 
-	(void)state;
 	srand(3);
 	for (int round = 0; round < 3000; round++) {
 		size_t n = (size_t)(rand() % (MANY + 1));

@@ -57,9 +57,8 @@ static void refused(const char *expr, const char *zone, const char *want)
 	assert_int_equal(c.minute, 42);
 }
 
-static void finds_slots_in_utc(void **state)
+static void finds_slots_in_utc(void **)
 {
-	(void)state;
 	SLOTS("0 */6 * * *", NULL, "2026-11-20 06:00",
 	      "2026-11-20 12:00", "2026-11-20 18:00", "2026-11-21 00:00");
 	SLOTS("15,45 8-9 * * *", "UTC", "2026-12-31 09:20",
@@ -73,9 +72,8 @@ static void finds_slots_in_utc(void **state)
 	      "2026-10-31 00:00", "2026-12-31 00:00", "2027-01-31 00:00");
 }
 
-static void knows_names_and_nicknames(void **state)
+static void knows_names_and_nicknames(void **)
 {
-	(void)state;
 	SLOTS("@hourly", NULL, "2026-11-20 06:59", "2026-11-20 07:00");
 	SLOTS("@daily", NULL, "2026-11-20 06:59", "2026-11-21 00:00");
 	SLOTS("@midnight", NULL, "2026-11-20 06:59", "2026-11-21 00:00");
@@ -93,9 +91,8 @@ static void knows_names_and_nicknames(void **state)
 	      "2026-11-27 00:00");
 }
 
-static void accepts_other_dialects(void **state)
+static void accepts_other_dialects(void **)
 {
-	(void)state;
 	SLOTS("0/15 * * * *", NULL, "2026-11-20 06:29", "2026-11-20 06:30",
 	      "2026-11-20 06:45", "2026-11-20 07:00");
 	SLOTS("5/20 3 * * *", NULL, "2026-11-20 00:00", "2026-11-20 03:05",
@@ -116,9 +113,8 @@ static void accepts_other_dialects(void **state)
 	      "2026-11-20 15:00");
 }
 
-static void hints_at_the_right_syntax(void **state)
+static void hints_at_the_right_syntax(void **)
 {
-	(void)state;
 	refused("*/90 * * * *", NULL, "cron expression '*/90 * * * *': minute "
 	        "field, column 3: '90' is not in 1-60\nhint: write 0 for once "
 	        "an hour, or '@every 90m' instead of all fields");
@@ -139,9 +135,8 @@ static void hints_at_the_right_syntax(void **state)
 	        "day of month field, column 12: unexpected 'x'");
 }
 
-static void a_day_matches_either_field(void **state)
+static void a_day_matches_either_field(void **)
 {
-	(void)state;
 	/* Friday, or the 13th. */
 	SLOTS("0 0 13 * 5", NULL, "2026-12-10 00:00",
 	      "2026-12-11 00:00", "2026-12-13 00:00", "2026-12-18 00:00");
@@ -150,9 +145,8 @@ static void a_day_matches_either_field(void **state)
 	      "2026-12-11 00:00", "2026-12-25 00:00");
 }
 
-static void handles_skipped_times(void **state)
+static void handles_skipped_times(void **)
 {
-	(void)state;
 	/* Berlin goes from 02:00 to 03:00 on 2027-03-28, at 01:00 UTC. */
 	SLOTS("30 2 * * *", "Europe/Berlin", "2027-03-27 00:00",
 	      "2027-03-27 01:30", "2027-03-28 01:00", "2027-03-29 00:30");
@@ -168,9 +162,8 @@ static void handles_skipped_times(void **state)
 	      "2011-12-29 22:00", "2011-12-30 10:00", "2011-12-30 22:00");
 }
 
-static void fires_once_for_repeated_times(void **state)
+static void fires_once_for_repeated_times(void **)
 {
-	(void)state;
 	/* Berlin has 02:00 to 03:00 twice on 2026-10-25, from 00:00 UTC. */
 	SLOTS("30 2 * * *", "Europe/Berlin", "2026-10-24 12:00",
 	      "2026-10-25 00:30", "2026-10-26 01:30");
@@ -183,7 +176,7 @@ static void fires_once_for_repeated_times(void **state)
 	      "2027-04-03 14:45", "2027-04-04 15:15");
 }
 
-static void every_minute_of_years_is_consistent(void **state)
+static void every_minute_of_years_is_consistent(void **)
 {
 	static const char *const zones[] = { "UTC", "Europe/Berlin",
 		"America/St_Johns", "Asia/Kathmandu", "Pacific/Chatham" };
@@ -191,7 +184,6 @@ static void every_minute_of_years_is_consistent(void **state)
 	struct cron c;
 	int64_t t, n, last;
 
-	(void)state;
 	srand(7);
 	for (size_t i = 0; i < COUNT(zones); i++) {
 		assert_int_equal(cron_parse(&c, "7-59/13 1-3,22 * * *",
@@ -209,13 +201,12 @@ static void every_minute_of_years_is_consistent(void **state)
 	}
 }
 
-static void finds_the_longest_gap(void **state)
+static void finds_the_longest_gap(void **)
 {
 	struct err e = ERR_INIT;
 	struct cron c;
 	int64_t t, gap;
 
-	(void)state;
 	assert_int_equal(cron_parse(&c, "0 2 * * 1-5", NULL, &e), 0);
 	t = utc("2026-11-23 09:00");
 	assert_int_equal(cron_longest_gap(&c, t, t + 86400, &gap, &e), 0);
@@ -224,7 +215,7 @@ static void finds_the_longest_gap(void **state)
 	assert_int_equal(gap, 3 * 86400);
 }
 
-static void restores_tz(void **state)
+static void restores_tz(void **)
 {
 	struct err e = ERR_INIT;
 	struct cron c;
@@ -232,7 +223,6 @@ static void restores_tz(void **state)
 	struct tm tm;
 	int64_t t;
 
-	(void)state;
 	assert_int_equal(cron_parse(&c, "@daily", "Europe/Berlin", &e), 0);
 	assert_int_equal(setenv("TZ", "Asia/Tokyo", 1), 0);
 	assert_int_equal(cron_next(&c, now, &t, &e), 0);
@@ -244,9 +234,8 @@ static void restores_tz(void **state)
 	assert_string_equal(text_of(t), "2026-07-01 22:00");
 }
 
-static void errors_name_field_and_column(void **state)
+static void errors_name_field_and_column(void **)
 {
-	(void)state;
 #define BAD(expr, text) refused(expr, NULL, "cron expression '" expr "': " text)
 	BAD("61 * * * *", "minute field, column 1: '61' is not in 0-59");
 	BAD("* 24 * * *", "hour field, column 3: '24' is not in 0-23");
@@ -272,9 +261,8 @@ static void errors_name_field_and_column(void **state)
 	    "@monthly, @yearly, '@every 6h', or five fields");
 }
 
-static void rejects_impossible_dates(void **state)
+static void rejects_impossible_dates(void **)
 {
-	(void)state;
 	BAD("0 0 31 feb *", "the expression never fires");
 	BAD("0 0 30,31 2 *", "the expression never fires");
 	BAD("0 0 31 4,6,9,11 *", "the expression never fires");
@@ -285,9 +273,8 @@ static void rejects_impossible_dates(void **state)
 	      "2038-02-01 00:00");
 }
 
-static void unknown_zones_are_errors(void **state)
+static void unknown_zones_are_errors(void **)
 {
-	(void)state;
 #define UNKNOWN(z) "unknown time zone '" z "'\n" \
 	"hint: use UTC, or a name in /usr/share/zoneinfo/ such as Europe/Berlin"
 	refused("@daily", "Europe/Atlantis", UNKNOWN("Europe/Atlantis"));
@@ -305,14 +292,13 @@ static void unknown_zones_are_errors(void **state)
 	refused("@daily", "leapseconds", UNKNOWN("leapseconds"));
 }
 
-static void bounds_text_and_time(void **state)
+static void bounds_text_and_time(void **)
 {
 	char longer[CRON_TEXT_MAX + 2];
 	struct err e = ERR_INIT;
 	struct cron c;
 	int64_t t;
 
-	(void)state;
 	(void)memset(longer, ' ', sizeof(longer) - 1);
 	longer[sizeof(longer) - 1] = '\0';
 	refused(longer, NULL, "the cron expression is longer than 255 bytes");

@@ -13,7 +13,7 @@
 #define GIB (UINT64_C(1) << 30)
 enum { MINUTE = 60000 };
 
-static void is_due_by_volume_at_a_limited_rate(void **state)
+static void is_due_by_volume_at_a_limited_rate(void **)
 {
 	static const struct {
 		struct extra_snapshot_state s;
@@ -31,7 +31,6 @@ static void is_due_by_volume_at_a_limited_rate(void **state)
 		{ { 100, GIB, 49 * MINUTE, MINUTE, false, 1 }, false },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(all); i++)
 		if (extra_snapshot_is_due(&all[i].s) != all[i].is_due)
 			fail_msg("row %zu", i);
@@ -61,9 +60,8 @@ static bool is_copied(size_t i, size_t copied)
 		&(struct catalog){ files, copied });
 }
 
-static void is_copied_only_if_that_saves_traffic(void **state)
+static void is_copied_only_if_that_saves_traffic(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(files); i++)
 		files[i] = file(100 * (i + 1), i != 1 && i < 5);
 	files[5].is_extra = files[6].is_extra = true;

@@ -80,12 +80,11 @@ static void expect(const struct schedule *s, const struct schedule_state *st,
 		assert_int_equal(p.at, st->now.wall + wait_s);
 }
 
-static void first_snapshot_is_immediate(void **state)
+static void first_snapshot_is_immediate(void **)
 {
 	struct schedule s = every(6 * H);
 	struct schedule_state st = at("2026-11-20 07:00");
 
-	(void)state;
 	expect(&s, &st, "first", 0, "there is no snapshot yet");
 	st.good.wall = st.now.wall - 7 * H;
 	expect(&s, &st, "first", 0,
@@ -102,12 +101,11 @@ static void first_snapshot_is_immediate(void **state)
 	       "the last snapshot, from 2026-11-18T02:00:00Z, is too old");
 }
 
-static void slots_follow_the_clock(void **state)
+static void slots_follow_the_clock(void **)
 {
 	struct schedule s = every(6 * H);
 	struct schedule_state st = at("2026-11-20 06:00");
 
-	(void)state;
 	st.good = ago(&st, 6 * H);
 	expect(&s, &st, "regular", 0, "regular slot 2026-11-20T06:00:00Z");
 	st.now.wall -= 1;
@@ -122,12 +120,11 @@ static void slots_follow_the_clock(void **state)
 	expect(&s, &st, "regular", 13 * H, "regular slot 2027-03-28T01:00:00Z");
 }
 
-static void catches_up_once(void **state)
+static void catches_up_once(void **)
 {
 	struct schedule s = every(6 * H);
 	struct schedule_state st = at("2026-11-21 07:00");
 
-	(void)state;
 	st.good = ago(&st, 20 * H);
 	expect(&s, &st, "missed", 0,
 	       "catching up on the missed slot 2026-11-20T12:00:00Z");
@@ -143,14 +140,13 @@ static void catches_up_once(void **state)
 	expect(&s, &st, "regular", 0, "regular slot 2026-11-21T06:00:00Z");
 }
 
-static void failures_are_retried_with_backoff(void **state)
+static void failures_are_retried_with_backoff(void **)
 {
 	static const int waits[] = { 15, 30, 60, 120 };
 	struct schedule s = every(6 * H);
 	struct schedule_state st = at("2026-11-20 06:00");
 	char why[32];
 
-	(void)state;
 	st.good = ago(&st, 6 * H);
 	st.attempt = ago(&st, 0);
 	for (int i = 0; i < 4; i++) {
@@ -184,12 +180,11 @@ static void failures_are_retried_with_backoff(void **state)
 	expect(&s, &st, "retry", 600, "retry 9 of 9");
 }
 
-static void a_clock_set_forward_costs_one_snapshot(void **state)
+static void a_clock_set_forward_costs_one_snapshot(void **)
 {
 	struct schedule s = every(6 * H);
 	struct schedule_state st = at("2026-11-20 07:00");
 
-	(void)state;
 	st.good = st.attempt = ago(&st, H / 2);
 	st.now.wall += 3 * D;
 	/* The monotonic clock shows that no slot was missed. */
@@ -202,12 +197,11 @@ static void a_clock_set_forward_costs_one_snapshot(void **state)
 	       "regular slot 2029-01-01T06:00:00Z");
 }
 
-static void a_clock_set_back_stops_nothing(void **state)
+static void a_clock_set_back_stops_nothing(void **)
 {
 	struct schedule s = every(6 * H);
 	struct schedule_state st = at("2026-11-20 07:00");
 
-	(void)state;
 	st.good = st.attempt = ago(&st, H);
 	st.now.wall -= 3 * D;
 	expect(&s, &st, "regular", 5 * H, "regular slot 2026-11-17T12:00:00Z");
@@ -235,7 +229,7 @@ static void a_clock_set_back_stops_nothing(void **state)
 }
 
 /* Simulate weeks of a daemon whose clock is set now and then. */
-static void clock_jumps_cause_no_stall_or_burst(void **state)
+static void clock_jumps_cause_no_stall_or_burst(void **)
 {
 	struct schedule s = every(6 * H);
 	struct schedule_state st;
@@ -243,7 +237,6 @@ static void clock_jumps_cause_no_stall_or_burst(void **state)
 	int64_t last = 0, jumped = 0;
 	int taken = 0, jumps = 0;
 
-	(void)state;
 	srand(11);
 	schedule_spread(&s, "master-1", 1800);
 	st = at("2026-11-20 07:13");
@@ -277,7 +270,7 @@ static void clock_jumps_cause_no_stall_or_burst(void **state)
 	assert_true(taken <= 4 * 400 + jumps + 1);
 }
 
-static void a_node_keeps_its_own_delay(void **state)
+static void a_node_keeps_its_own_delay(void **)
 {
 	struct schedule s = every(6 * H), same = s, other = s;
 	struct schedule_state st = at("2026-11-20 07:00");
@@ -285,7 +278,6 @@ static void a_node_keeps_its_own_delay(void **state)
 	char node[16];
 	int late = 0;
 
-	(void)state;
 	st.good = ago(&st, 60);
 	schedule_spread(&s, "m1", 600);
 	schedule_spread(&same, "m1", 600);
@@ -310,13 +302,12 @@ static void a_node_keeps_its_own_delay(void **state)
 	assert_int_equal(plan(&s, &st).at, utc("2026-11-20 18:00"));
 }
 
-static void a_cron_delay_is_a_tenth_of_the_gap_at_most(void **state)
+static void a_cron_delay_is_a_tenth_of_the_gap_at_most(void **)
 {
 	struct schedule s = cron("0,10 6 * * *", NULL);
 	struct schedule_state st = at("2026-11-20 05:00");
 	struct schedule_plan p;
 
-	(void)state;
 	st.good = ago(&st, H);
 	schedule_spread(&s, "m1", 3600);
 	s.phase = UINT32_MAX;
@@ -338,11 +329,10 @@ static void age(const struct schedule *s, const char *now, int64_t want)
 	assert_int_equal(got, want);
 }
 
-static void computes_the_healthy_age(void **state)
+static void computes_the_healthy_age(void **)
 {
 	struct schedule s = every(6 * H);
 
-	(void)state;
 	age(&s, "2026-11-20 07:00", 12 * H + 6 * H / 10);
 	schedule_spread(&s, "m1", 600);
 	age(&s, "2026-11-20 07:00", 12 * H + 6 * H / 10 + 600);
@@ -361,13 +351,12 @@ static void computes_the_healthy_age(void **state)
 	age(&s, "2026-12-25 00:30", 334 * D + H + H);
 }
 
-static void prints_and_refuses(void **state)
+static void prints_and_refuses(void **)
 {
 	struct schedule s = every(90);
 	struct buf b = BUF_INIT(BUF_MAX_LINE);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	schedule_print(&s, &b);
 	s = every(6 * H);
 	buf_puts(&b, ", ");

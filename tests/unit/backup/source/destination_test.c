@@ -23,12 +23,11 @@ static int find(struct destination *out, const char *text, const char *name,
 	return destination_find(out, path, name, e);
 }
 
-static void finds_one_as_the_daemon_reads_it(void **state)
+static void finds_one_as_the_daemon_reads_it(void **)
 {
 	struct destination p;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(find(&p, "unknown: 1\nplaces:\n"
 	                      "  - {at: /a, wrong: 1}\n"
 	                      "  - {name: b, at: 's3://b', addressing: path,\n"
@@ -44,7 +43,7 @@ static void finds_one_as_the_daemon_reads_it(void **state)
 	destination_clear(&p);
 }
 
-static void there_may_be_none(void **state)
+static void there_may_be_none(void **)
 {
 	static const char *const texts[] = {
 		"", "places:\n", "places: 5\n", "places: [b, {at: b}]\n",
@@ -52,19 +51,17 @@ static void there_may_be_none(void **state)
 	struct destination p;
 	struct err e;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(texts); i++) {
 		assert_int_equal(find(&p, texts[i], "b", &e), 0);
 		destination_clear(&p);
 	}
 }
 
-static void tells_what_is_wrong_with_it(void **state)
+static void tells_what_is_wrong_with_it(void **)
 {
 	struct destination p;
 	struct err e;
 
-	(void)state;
 	assert_int_equal(find(&p, "places:\n  - name: b\n    endpont: x\n"
 	                      "    retention: {daily: no}\n", "b", &e), -1);
 	assert_non_null(strstr(ERR_TEXT(&e), "snapshotd.yml':3:"));

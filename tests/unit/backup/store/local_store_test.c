@@ -36,7 +36,7 @@ static int tear_down(void **state)
 	return tempdir_remove(state);
 }
 
-static void lists_all_and_follows_nothing(void **state)
+static void lists_all_and_follows_nothing(void **)
 {
 	static const struct {
 		const char *name;
@@ -50,7 +50,6 @@ static void lists_all_and_follows_nothing(void **state)
 	struct store_list l = STORE_LIST_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (int round = 0; round < 2; round++) {
 		assert_int_equal(store_list(s, &l, &e), 0);
 		assert_int_equal(l.count, 7);
@@ -62,13 +61,12 @@ static void lists_all_and_follows_nothing(void **state)
 	}
 }
 
-static void opens_files_only(void **state)
+static void opens_files_only(void **)
 {
 	struct err e = ERR_INIT;
 	char b[2];
 	int fd = -1;
 
-	(void)state;
 	assert_int_equal(store_open(s, "a.tar.zst", &fd, &e), 0);
 	assert_int_equal(read(fd, b, 2), 2);
 	assert_int_equal(b[0], 'a');
@@ -88,7 +86,7 @@ static void opens_files_only(void **state)
 	assert_int_equal(store_open(s, "..", &fd, &e), -1);
 }
 
-static void removes_only_files(void **state)
+static void removes_only_files(void **)
 {
 	static const char *const others[] = {
 		".notes", "d.zip", "l.zip", "f.zip",
@@ -96,7 +94,6 @@ static void removes_only_files(void **state)
 	struct err e = ERR_INIT;
 	struct store_item i;
 
-	(void)state;
 	for (size_t k = 0; k < 4; k++) {
 		assert_int_equal(store_remove(s, others[k], &e), -1);
 		assert_int_equal(e.kind, ERR_REFUSED);
@@ -111,13 +108,12 @@ static void removes_only_files(void **state)
 	assert_string_equal(ERR_TEXT(&e), "'a.tar.zst' does not exist");
 }
 
-static void pins_protect(void **state)
+static void pins_protect(void **)
 {
 	struct err e = ERR_INIT;
 	struct store_item i;
 	char longer[STORE_NAME_MAX + 1];
 
-	(void)state;
 	assert_int_equal(store_pin(s, "b.zip", &e), 0);
 	assert_int_equal(store_pin(s, "b.zip", &e), 0);
 	assert_int_equal(store_stat(s, "b.zip", &i, &e), 0);
@@ -147,12 +143,11 @@ static void pins_protect(void **state)
 	assert_int_equal(e.kind, ERR_USAGE);
 }
 
-static void reports_a_missing_directory(void **state)
+static void reports_a_missing_directory(void **)
 {
 	struct store *t = NULL;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(local_store_open(&t, "/nonexistent", &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);
 	assert_string_equal(ERR_TEXT(&e),
@@ -190,11 +185,10 @@ static void assert_log(const char *content, size_t len, size_t unbroken)
 	assert_int_equal(i.size, unbroken);
 }
 
-static void segments_are_one_file(void **state)
+static void segments_are_one_file(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	shell("printf abc >.x.changes.first");
 	assert_log("abc", 3, 3);
 	shell("mkdir -p .pieces/x.changes && printf cde >" PIECE "2");
@@ -216,7 +210,7 @@ static void segments_are_one_file(void **state)
 }
 
 /* An unmount also leaves an empty directory at the store's path. */
-static void writes_to_the_directory_that_it_opened(void **state)
+static void writes_to_the_directory_that_it_opened(void **)
 {
 	struct buf text = BUF_INIT(BUF_MAX_LINE);
 	char path[256], moved[256];
@@ -225,7 +219,6 @@ static void writes_to_the_directory_that_it_opened(void **state)
 	struct store_item i;
 	int fd = -1;
 
-	(void)state;
 	(void)snprintf(path, sizeof(path), "%s/d.zip", tempdir);
 	(void)snprintf(moved, sizeof(moved), "%s/moved", tempdir);
 	assert_int_equal(local_store_open(&to, path, &e), 0);

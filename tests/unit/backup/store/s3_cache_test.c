@@ -25,12 +25,11 @@ static bool has(const struct s3_cache_object *o, uint64_t from, uint64_t to)
 	return !s3_cache_lacks(o, &from, &to);
 }
 
-static void keeps_both_ends_until_the_object_changes(void **state)
+static void keeps_both_ends_until_the_object_changes(void **)
 {
 	struct s3_cache_object *o;
 	char text[7] = "";
 
-	(void)state;
 	s3_cache_init(&c);
 	o = listed("p/a", "1", 8);
 	/* The daemon announces no reads, and must stay small. */
@@ -56,12 +55,11 @@ static void keeps_both_ends_until_the_object_changes(void **state)
 	s3_cache_clear(&c);
 }
 
-static void drops_the_least_recently_used_bytes(void **state)
+static void drops_the_least_recently_used_bytes(void **)
 {
 	static char data[S3_CACHE_BYTES / 2];
 	struct s3_cache_object *o[3], *large;
 
-	(void)state;
 	s3_cache_init(&c);
 	for (size_t i = 0; i < 3; i++) {
 		o[i] = listed(&"abc"[i], "1", sizeof(data));

@@ -21,9 +21,8 @@ static void expect(const char *endpoint, const char *region, const char *moved)
 	assert_string_equal(text, moved);
 }
 
-static void the_region_in_a_name_is_changed(void **state)
+static void the_region_in_a_name_is_changed(void **)
 {
-	(void)state;
 	expect("s3.us-east-1.amazonaws.com", "eu-central-1",
 	       "s3.eu-central-1.amazonaws.com");
 	expect("s3-us-east-1.amazonaws.com:443", "eu-1",
@@ -31,9 +30,8 @@ static void the_region_in_a_name_is_changed(void **state)
 	expect("s3.amazonaws.com", "eu-1", "s3.eu-1.amazonaws.com");
 }
 
-static void other_endpoints_are_unchanged(void **state)
+static void other_endpoints_are_unchanged(void **)
 {
-	(void)state;
 	expect("s3.us-east-1.amazonaws.com", "us-east-1",
 	       "s3.us-east-1.amazonaws.com");
 	expect("store.example.org:9000", "eu-1", "store.example.org:9000");

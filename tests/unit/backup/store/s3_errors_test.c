@@ -26,9 +26,8 @@ static void expect(int status, const char *body, enum s3_next next,
 #define SAYS(code, more) \
 	"<Error><Code>" code "</Code><Message>m</Message>" more "</Error>"
 
-static void errors_have_hints(void **state)
+static void errors_have_hints(void **)
 {
-	(void)state;
 	expect(404, SAYS("NoSuchKey", ""), S3_GIVE_UP, ERR_MISSING,
 	       "'s3://b' has no object 'one'");
 	expect(404, SAYS("NoSuchBucket", ""), S3_GIVE_UP, ERR_USAGE,
@@ -49,9 +48,8 @@ static void errors_have_hints(void **state)
 	       "credentials need s3:GetObject");
 }
 
-static void falls_back_to_the_status(void **state)
+static void falls_back_to_the_status(void **)
 {
-	(void)state;
 	expect(404, "", S3_GIVE_UP, ERR_MISSING,
 	       "'s3://b' has no object 'one'");
 	expect(403, "", S3_GIVE_UP, ERR_REFUSED,
@@ -62,11 +60,10 @@ static void falls_back_to_the_status(void **state)
 	expect(501, "{}", S3_GIVE_UP, ERR_REMOTE, "'s3://b' returned HTTP 501");
 }
 
-static void only_a_missing_object_is_a_loss(void **state)
+static void only_a_missing_object_is_a_loss(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (int status = 300; status < 600; status++) {
 		const struct s3_refusal r = { .status = status };
 

@@ -26,11 +26,10 @@ static int count_aborts(const char *bucket, bool succeeds)
 	return aborts;
 }
 
-static void aborts_an_abandoned_upload_until_that_succeeds(void **state)
+static void aborts_an_abandoned_upload_until_that_succeeds(void **)
 {
 	struct atomic_file marker = ATOMIC_FILE_INIT;
 
-	(void)state;
 	s3_multipart_log_open(&marker, tempdir, &(struct s3_multipart_log){
 		.store = "backups", .key = "prod/one", .upload = "id",
 	});

@@ -25,7 +25,7 @@ static void add(struct store_list *l, struct snapshot s)
 	i->mtime = SINCE + s.stored * DAY;
 }
 
-static void the_newest_state_is_never_omitted(void **state)
+static void the_newest_state_is_never_omitted(void **)
 {
 	static const struct {
 		struct snapshot a, b;
@@ -45,7 +45,6 @@ static void the_newest_state_is_never_omitted(void **state)
 	};
 	static struct store_item items[STORE_RECENT_FILES];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct store_list l = { .items = items, .since = SINCE };
 		struct store s = { .since = SINCE };
@@ -64,7 +63,7 @@ static void the_newest_state_is_never_omitted(void **state)
 	}
 }
 
-static void only_old_dates_and_records_are_skipped(void **state)
+static void only_old_dates_and_records_are_skipped(void **)
 {
 	static const char *const cases[][2] = {
 		{ "20240101T000000Z-m-r1.changes", "2025" },
@@ -80,7 +79,6 @@ static void only_old_dates_and_records_are_skipped(void **state)
 	};
 	char after[STORE_NAME_MAX + 1];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_string_equal(store_recent_skip(&l, cases[i][0], after)
 		                    ? after : "", cases[i][1]);

@@ -35,14 +35,13 @@ static int choose(const struct member_choice_policy *p, size_t *at,
 	return member_choice_choose(three, 3, p, at, w, e);
 }
 
-static void takes_the_freshest_follower(void **state)
+static void takes_the_freshest_follower(void **)
 {
-	const struct member_choice_policy any = { 0 };
+	const struct member_choice_policy any = {};
 	struct buf w = BUF_INIT(BUF_MAX_LINE);
 	struct err e = ERR_INIT;
 	size_t at = 9;
 
-	(void)state;
 	reset();
 	assert_int_equal(choose(&any, &at, &w, &e), 0);
 	assert_int_equal(at, 1);        /* not the leader, a */
@@ -75,11 +74,10 @@ static void refuses(const struct member_choice_policy *p, enum err_kind kind,
 	buf_close(&w);
 }
 
-static void refuses_what_cannot_be_trusted(void **state)
+static void refuses_what_cannot_be_trusted(void **)
 {
-	struct member_choice_policy p = { 0 };
+	struct member_choice_policy p = {};
 
-	(void)state;
 	reset();
 	three[1].corrupt = true;
 	refuses(&p, ERR_REFUSED,
@@ -113,14 +111,13 @@ static void refuses_what_cannot_be_trusted(void **state)
 	        "hint: write http://y");
 }
 
-static void a_member_without_a_leader_is_taken_on_request(void **state)
+static void a_member_without_a_leader_is_taken_on_request(void **)
 {
-	struct member_choice_policy p = { 0 };
+	struct member_choice_policy p = {};
 	struct buf w = BUF_INIT(BUF_MAX_LINE);
 	struct err e = ERR_INIT;
 	size_t at = 9;
 
-	(void)state;
 	reset();
 	for (int i = 0; i < 3; i++) {
 		three[i].responded = i == 2;
@@ -137,14 +134,13 @@ static void a_member_without_a_leader_is_taken_on_request(void **state)
 	buf_close(&w);
 }
 
-static void warns_of_a_full_cluster(void **state)
+static void warns_of_a_full_cluster(void **)
 {
-	const struct member_choice_policy any = { 0 };
+	const struct member_choice_policy any = {};
 	struct buf w = BUF_INIT(BUF_MAX_LINE);
 	struct err e = ERR_INIT;
 	size_t at;
 
-	(void)state;
 	reset();
 	three[0].no_space = true;
 	assert_int_equal(choose(&any, &at, &w, &e), 0);

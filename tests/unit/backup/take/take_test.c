@@ -174,19 +174,15 @@ static void expect_reason(int member, const char *text)
 		fail_msg("the reason is '%s'", reason != NULL ? reason : "");
 }
 
-static int stamp(void *arg, const struct take_facts *f, struct manifest *m,
-                 struct err *e)
+static int stamp(void *, const struct take_facts *f, struct manifest *,
+                 struct err *)
 {
-	(void)arg;
-	(void)m;
-	(void)e;
 	confirmed_revision = f->confirmed_revision;
 	return 0;
 }
 
-static int reset(void **state)
+static int reset(void **)
 {
-	(void)state;
 	for (int i = 0; i < MEMBERS; i++)
 		members[i] = (struct member){
 			.status = {
@@ -243,9 +239,8 @@ static int teardown(void **state)
 
 /* ---- the received data ---- */
 
-static void refuses_a_damaged_stream_or_database(void **state)
+static void refuses_a_damaged_stream_or_database(void **)
 {
-	(void)state;
 	members[0].sends_wrong_digest = true;
 	expect_failure(ERR_CORRUPT, "does not match the SHA-256");
 	members[0].sends_wrong_digest = false;
@@ -253,11 +248,10 @@ static void refuses_a_damaged_stream_or_database(void **state)
 	expect_failure(ERR_CORRUPT, "is damaged");
 }
 
-static void never_replaces_a_snapshot(void **state)
+static void never_replaces_a_snapshot(void **)
 {
 	char first[sizeof(result.file)];
 
-	(void)state;
 	take();
 	(void)strcpy(first, result.file);
 	take();
@@ -267,18 +261,16 @@ static void never_replaces_a_snapshot(void **state)
 	expect_failure(ERR_REFUSED, "mine.tar.zst' already exists");
 }
 
-static void leaves_the_reserve_free(void **state)
+static void leaves_the_reserve_free(void **)
 {
-	(void)state;
 	options.space.bytes = UINT64_C(1) << 60;
 	expect_failure(ERR_REFUSED, "not enough space");
 }
 
 /* ---- the cluster and its revision ---- */
 
-static void refuses_another_cluster_unless_allowed(void **state)
+static void refuses_another_cluster_unless_allowed(void **)
 {
-	(void)state;
 	options.previous = (struct take_previous){ CLUSTER + 1, 100, 0, 0 };
 	expect_failure(ERR_REFUSED, "cluster");
 	options.allow_lower_revision = true;
@@ -292,9 +284,8 @@ static void refuses_another_cluster_unless_allowed(void **state)
 	assert_non_null(strstr(result.manifest.warnings[0], "after a restore"));
 }
 
-static void refuses_a_lower_revision_unless_allowed(void **state)
+static void refuses_a_lower_revision_unless_allowed(void **)
 {
-	(void)state;
 	options.previous = (struct take_previous){ CLUSTER, REVISION, 0, 0 };
 	take();
 	assert_int_equal(result.manifest.warning_count, 0);
@@ -305,9 +296,8 @@ static void refuses_a_lower_revision_unless_allowed(void **state)
 	assert_non_null(strstr(result.manifest.warnings[0], "or lost data"));
 }
 
-static void only_a_quorum_confirms_a_restore(void **state)
+static void only_a_quorum_confirms_a_restore(void **)
 {
-	(void)state;
 	options.previous =
 		(struct take_previous){ CLUSTER, REVISION + 1, 0, 0 };
 	options.follow_cluster = true;
@@ -321,9 +311,8 @@ static void only_a_quorum_confirms_a_restore(void **state)
 	expect_failure(ERR_REFUSED, "the cluster's revision is unknown");
 }
 
-static void a_lagging_member_starts_no_timeline(void **state)
+static void a_lagging_member_starts_no_timeline(void **)
 {
-	(void)state;
 	options.timeline_revision = REVISION + 1;
 	quorum_revision = REVISION + 2;
 	take();
@@ -336,9 +325,8 @@ static void a_lagging_member_starts_no_timeline(void **state)
 	assert_int_equal(confirmed_revision, REVISION);
 }
 
-static void refuses_an_unhealthy_source(void **state)
+static void refuses_an_unhealthy_source(void **)
 {
-	(void)state;
 	members[0].status.corrupt = true;
 	expect_failure(ERR_REFUSED, "CORRUPT");
 	members[0].status.corrupt = false;
@@ -348,9 +336,8 @@ static void refuses_an_unhealthy_source(void **state)
 
 /* ---- comparing the members ---- */
 
-static void the_verdict_follows_the_members(void **state)
+static void the_verdict_follows_the_members(void **)
 {
-	(void)state;
 	expect_verdict(VERDICT_VERIFIED);
 	assert_false(result.pending);
 	members[1].hash++;
@@ -360,9 +347,8 @@ static void the_verdict_follows_the_members(void **state)
 	expect_verdict(VERDICT_DIVERGED);
 }
 
-static void leaves_a_source_that_is_outvoted(void **state)
+static void leaves_a_source_that_is_outvoted(void **)
 {
-	(void)state;
 	options.etcd.endpoints = ALL;
 	members[0].status.raft_applied++;
 	members[1].hash++;
@@ -373,9 +359,8 @@ static void leaves_a_source_that_is_outvoted(void **state)
 	assert_int_not_equal(result.manifest.member_id, 1);
 }
 
-static void a_timeout_spares_the_other_members(void **state)
+static void a_timeout_spares_the_other_members(void **)
 {
-	(void)state;
 	members[1].hash_times_out = true;
 	expect_verdict(VERDICT_UNPROVEN);
 	assert_true(result.pending);
@@ -383,9 +368,8 @@ static void a_timeout_spares_the_other_members(void **state)
 	assert_int_equal(members[1].hashes + members[2].hashes, 1);
 }
 
-static void downloads_a_member_that_is_too_large_to_hash(void **state)
+static void downloads_a_member_that_is_too_large_to_hash(void **)
 {
-	(void)state;
 	members[1].status.db_size = members[2].status.db_size = UINT32_MAX;
 	expect_verdict(VERDICT_UNPROVEN);
 	options.full_compare = true;

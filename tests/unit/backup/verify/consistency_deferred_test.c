@@ -55,11 +55,10 @@ static int setup(void **state)
 	return rc;
 }
 
-static int rows(void *arg, struct row_index *out, struct err *e)
+static int rows(void *, struct row_index *out, struct err *e)
 {
 	struct consistency_pending is;
 
-	(void)arg;
 	reads++;
 	return consistency_pending_read(tempdir, "s.tar.zst", &is, out, e);
 }
@@ -105,19 +104,17 @@ static void expect(const struct consistency_deferred *l,
 	last = f;
 }
 
-static void equal_on_all_is_verified(void **state)
+static void equal_on_all_is_verified(void **)
 {
-	(void)state;
 	expect(three(), &window, CONSISTENCY_DEFERRED_FOUND, VERDICT_VERIFIED,
 	       "equal on all members up to revision 16");
 	assert_int_equal(reads, 1);
 }
 
-static void names_members_that_differ(void **state)
+static void names_members_that_differ(void **)
 {
 	struct consistency_deferred *l = three();
 
-	(void)state;
 	l->members[1].kept[0].hash = 7;
 	expect(l, &window, CONSISTENCY_DEFERRED_FOUND, VERDICT_VERIFIED,
 	       "different data up to revision 16 on m2");
@@ -133,11 +130,10 @@ static void names_members_that_differ(void **state)
 	       "3.5.10; run 'lifeboat snapshot save --full-compare'");
 }
 
-static void waits_for_missing_hashes(void **state)
+static void waits_for_missing_hashes(void **)
 {
 	struct consistency_deferred *l = three();
 
-	(void)state;
 	l->members[2].count = 0;
 	expect(l, &window, CONSISTENCY_DEFERRED_WAITS, VERDICT_UNPROVEN,
 	       "not compared with m3: it was restarted and has no compaction "
@@ -156,11 +152,10 @@ static void waits_for_missing_hashes(void **state)
 	assert_int_equal(reads, 0);
 }
 
-static void ignores_hashes_after_a_restore(void **state)
+static void ignores_hashes_after_a_restore(void **)
 {
 	struct consistency_deferred *l = three();
 
-	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		l->members[i].kept[0].hash = 7;
 		l->members[i].revision = REVISION - 1;
@@ -178,12 +173,11 @@ static void ignores_hashes_after_a_restore(void **state)
 }
 
 /* The hash covers rows that the snapshot has compacted or does not have yet. */
-static void needs_a_covered_compaction(void **state)
+static void needs_a_covered_compaction(void **)
 {
 	struct consistency_pending later = window, earlier = window;
 	struct consistency_deferred *l = three();
 
-	(void)state;
 	later.compaction = 3;
 	expect(l, &later, CONSISTENCY_DEFERRED_WAITS, VERDICT_UNPROVEN, "");
 	earlier.revision = 12;
@@ -196,7 +190,7 @@ static void needs_a_covered_compaction(void **state)
 	assert_int_equal(reads, 0);
 }
 
-static void reports_a_damaged_rows_file(void **state)
+static void reports_a_damaged_rows_file(void **)
 {
 	struct row_index r = ROW_INDEX_INIT;
 	struct err e = ERR_INIT;
@@ -204,7 +198,6 @@ static void reports_a_damaged_rows_file(void **state)
 	char path[300];
 	FILE *f;
 
-	(void)state;
 	STR_COPY(path, tempdir_path(".s.tar.zst.rows"));
 	f = fopen(path, "r+");
 	assert_non_null(f);

@@ -11,31 +11,28 @@ static const struct err corrupt = { .kind = ERR_CORRUPT, .text = "bad page" };
 static const struct err exited = { .kind = ERR_SYS, .text = "exit\nhint: x" };
 static const struct err stopped = { .kind = ERR_STOPPED };
 
-static void only_damage_and_bad_data_are_blamed(void **state)
+static void only_damage_and_bad_data_are_blamed(void **)
 {
-	(void)state;
 	assert_true(drill_failure_is_blamed(&corrupt, false));
 	assert_true(drill_failure_is_blamed(&exited, true));
 	assert_false(drill_failure_is_blamed(&exited, false));
 	assert_false(drill_failure_is_blamed(&stopped, true));
 }
 
-static void the_reason_omits_the_hint(void **state)
+static void the_reason_omits_the_hint(void **)
 {
 	struct drill_failure f;
 
-	(void)state;
 	drill_failure_set(&f, "a.tar.zst", &exited);
 	assert_string_equal(f.why, "exit");
 }
 
 /* The snapshots of a large etcd may all be waiting for their comparison. */
-static void the_fallback_is_what_latest_selects(void **state)
+static void the_fallback_is_what_latest_selects(void **)
 {
 	struct catalog_entry en[4];
 	struct catalog all = { en, COUNT(en) };
 
-	(void)state;
 	for (unsigned i = 0; i < COUNT(en); i++)
 		en[i] = (struct catalog_entry){
 			.name = { (char)('a' + i) }, .kind = CATALOG_ARCHIVE,

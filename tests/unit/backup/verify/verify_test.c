@@ -197,9 +197,8 @@ static void assert_note(enum verify_check c, const char *want)
 
 /* ---- archives ---- */
 
-static void an_intact_archive_passes(void **state)
+static void an_intact_archive_passes(void **)
 {
-	(void)state;
 	pack(true, true, NULL);
 	assert_checks("++++++");
 	assert_true(r.has_manifest && r.has_database);
@@ -212,11 +211,10 @@ static void an_intact_archive_passes(void **state)
 	assert_string_equal(verify_name(VERIFY_HASH_KV), "hash_kv");
 }
 
-static void a_changed_database_is_named(void **state)
+static void a_changed_database_is_named(void **)
 {
 	unsigned char was[PAGE];
 
-	(void)state;
 	/* Neither its checksum nor the manifest's matches. */
 	(void)memcpy(was, db + db_len - DIGEST_LEN, DIGEST_LEN);
 	db[db_len - 1] ^= 1;
@@ -238,11 +236,10 @@ static void a_changed_database_is_named(void **state)
 	            "there is no manifest to compare with");
 }
 
-static void a_lying_manifest_is_named(void **state)
+static void a_lying_manifest_is_named(void **)
 {
 	char want[200];
 
-	(void)state;
 	m.revision++;
 	pack(true, true, NULL);
 	assert_checks("++++-+");
@@ -266,9 +263,8 @@ static void a_lying_manifest_is_named(void **state)
 	assert_note(VERIFY_HASH_KV, want);
 }
 
-static void uses_the_manifest_verdict(void **state)
+static void uses_the_manifest_verdict(void **)
 {
-	(void)state;
 	m.verdict = VERDICT_DIVERGED;
 	pack(true, true, NULL);
 	assert_checks("+++++-");
@@ -281,9 +277,8 @@ static void uses_the_manifest_verdict(void **state)
 	            "when the snapshot was taken");
 }
 
-static void missing_or_changed_members_fail(void **state)
+static void missing_or_changed_members_fail(void **)
 {
-	(void)state;
 	pack(true, false, NULL);
 	assert_checks("+++-++");
 	assert_note(VERIFY_PARTS, "archive member 'cluster.yml' is missing");
@@ -297,9 +292,8 @@ static void missing_or_changed_members_fail(void **state)
 	assert_note(VERIFY_FILE, "the file contains no database");
 }
 
-static void an_invalid_manifest_fails(void **state)
+static void an_invalid_manifest_fails(void **)
 {
-	(void)state;
 	pack(true, true, "{\"schema\": 1}");
 	assert_checks("-++.-.");
 	assert_memory_equal(r.checks[VERIFY_MANIFEST].note, "manifest: ", 10);
@@ -308,14 +302,13 @@ static void an_invalid_manifest_fails(void **state)
 }
 
 /* A truncation or flipped bit anywhere makes the call or a check fail. */
-static void no_damage_of_the_file_passes(void **state)
+static void no_damage_of_the_file_passes(void **)
 {
 	static unsigned char whole[FILE_MAX];
 	struct err e;
 	size_t len;
 	FILE *f;
 
-	(void)state;
 	pack(true, true, NULL);
 	f = fopen(path, "r");
 	assert_non_null(f);
@@ -341,9 +334,8 @@ static void no_damage_of_the_file_passes(void **state)
 
 /* ---- other files ---- */
 
-static void bare_databases_are_checked(void **state)
+static void bare_databases_are_checked(void **)
 {
-	(void)state;
 	put(db, db_len);
 	assert_checks("+++...");
 	assert_int_equal(r.form, FILE_TYPE_DB);
@@ -361,13 +353,12 @@ static void bare_databases_are_checked(void **state)
 	assert_checks("+--...");
 }
 
-static void other_files_are_reported(void **state)
+static void other_files_are_reported(void **)
 {
 	const struct verify_options o = { .spill_dir = "/tmp" };
 	struct err e;
 	int fd;
 
-	(void)state;
 	put("hello", 5);
 	if (verify(&e) == 0)
 		assert_int_equal(r.checks[VERIFY_FILE].result,
@@ -381,14 +372,13 @@ static void other_files_are_reported(void **state)
 	(void)close(fd);
 }
 
-static void stops_on_request(void **state)
+static void stops_on_request(void **)
 {
 	static const volatile sig_atomic_t stop = 1;
 	const struct verify_options o = { .spill_dir = "/tmp", .stop = &stop };
 	struct err e = ERR_INIT;
 	int fd;
 
-	(void)state;
 	pack(true, true, NULL);
 	fd = open(path, O_RDONLY);
 	assert_int_equal(verify_file(fd, &o, &r, &e), -1);

@@ -36,18 +36,15 @@ static int read_files(struct catalog *out, struct store *s, struct err *e)
 	return 0;
 }
 
-static int open_bucket(struct store **out, void *arg, struct err *e)
+static int open_bucket(struct store **out, void *, struct err *)
 {
-	(void)arg;
-	(void)e;
 	bucket_opened++;
 	*out = &stores[BUCKET];
 	return 0;
 }
 
-static int free_set(void **state)
+static int free_set(void **)
 {
-	(void)state;
 	if (set != NULL)
 		set->count = 0;         /* the stores are static */
 	backup_set_free(set);
@@ -79,7 +76,7 @@ static enum err_kind find(const char *name, const struct catalog_entry **out)
 	assert_int_equal(found->size, files.entries[at].size); \
 } while (0)
 
-static void the_latest_is_the_newest_of_our_cluster(void **state)
+static void the_latest_is_the_newest_of_our_cluster(void **)
 {
 	struct catalog_entry list[] = {
 		ONE(0, 10, 7, "a.tar.zst", VERIFIED),
@@ -90,7 +87,6 @@ static void the_latest_is_the_newest_of_our_cluster(void **state)
 		ONE(2, 50, 7, "d.tar.zst.age", VERIFIED),
 	};
 
-	(void)state;
 	USE(list);
 	is_found(NULL, 5);
 	files.count = 5;
@@ -99,14 +95,13 @@ static void the_latest_is_the_newest_of_our_cluster(void **state)
 	is_found("c", 3);
 }
 
-static void the_bucket_is_opened_only_if_a_name_needs_it(void **state)
+static void the_bucket_is_opened_only_if_a_name_needs_it(void **)
 {
 	struct catalog_entry list[] = {
 		ONE(1, 20, 7, "b.tar.zst", VERIFIED),
 		ONE(2, 20, 7, "b.tar.zst", VERIFIED),
 	};
 
-	(void)state;
 	USE(list);
 	is_found("b", 0);
 	assert_int_equal(bucket_opened, 0);
@@ -114,14 +109,13 @@ static void the_bucket_is_opened_only_if_a_name_needs_it(void **state)
 	is_found("b", 1);
 }
 
-static void future_date_is_not_the_latest(void **state)
+static void future_date_is_not_the_latest(void **)
 {
 	struct catalog_entry list[] = {
 		ONE(1, 20, 7, "b.tar.zst", VERIFIED),
 		ONE(0, INT64_C(1) << 40, 7, "wrong.tar.zst", VERIFIED),
 	};
 
-	(void)state;
 	USE(list);
 	list[1].revision = 15;
 	is_found(NULL, 0);
@@ -130,7 +124,7 @@ static void future_date_is_not_the_latest(void **state)
 	is_found(NULL, 0);
 }
 
-static void running_cluster_is_preferred(void **state)
+static void running_cluster_is_preferred(void **)
 {
 	struct catalog_entry list[] = {
 		ONE(0, 10, 7, "before.tar.zst", VERIFIED),
@@ -140,7 +134,6 @@ static void running_cluster_is_preferred(void **state)
 	};
 	const struct catalog_entry *out;
 
-	(void)state;
 	USE(list);
 	list[0].timeline = (struct timeline_id){ 5, 1 };
 	list[1].timeline = list[3].timeline = (struct timeline_id){ 5, 2 };
@@ -152,7 +145,7 @@ static void running_cluster_is_preferred(void **state)
 }
 
 /* Hours of data matter more than a consistency check that is minutes away. */
-static void pending_check_counts_as_good(void **state)
+static void pending_check_counts_as_good(void **)
 {
 	struct catalog_entry list[] = {
 		ONE(0, 10, 7, "a.tar.zst", VERIFIED),
@@ -160,7 +153,6 @@ static void pending_check_counts_as_good(void **state)
 		ONE(1, 30, 7, "member-was-down.tar.zst", UNPROVEN),
 	};
 
-	(void)state;
 	USE(list);
 	is_found(NULL, 0);
 	list[1].early = true;
@@ -169,14 +161,13 @@ static void pending_check_counts_as_good(void **state)
 	is_found(NULL, 0);
 }
 
-static void newest_of_the_same_name_wins(void **state)
+static void newest_of_the_same_name_wins(void **)
 {
 	struct catalog_entry list[] = {
 		ONE(0, 10, 7, "a.tar.zst", VERIFIED),
 		ONE(1, 10, 7, "a.tar.zst", VERIFIED),
 	};
 
-	(void)state;
 	USE(list);
 	is_found("a", 0);
 	list[1].revision++;
@@ -185,7 +176,7 @@ static void newest_of_the_same_name_wins(void **state)
 	is_found("a", 0);
 }
 
-static void hosts_with_recent_snapshots_are_counted(void **state)
+static void hosts_with_recent_snapshots_are_counted(void **)
 {
 	struct catalog_entry list[] = {
 		ONE(0, 1000, 6, "before-a-restore", VERIFIED),
@@ -195,7 +186,6 @@ static void hosts_with_recent_snapshots_are_counted(void **state)
 		ONE(2, 1060, 7, "c", VERIFIED),
 	};
 
-	(void)state;
 	USE(list);
 	is_found("a", 1);
 	assert_int_equal(cluster_backups_count_current(set, &list[3]), 2);
@@ -208,7 +198,7 @@ static void hosts_with_recent_snapshots_are_counted(void **state)
 	assert_int_equal(cluster_backups_count_current(set, &list[2]), 1);
 }
 
-static void bucket_alone_must_be_unambiguous(void **state)
+static void bucket_alone_must_be_unambiguous(void **)
 {
 	struct catalog_entry list[] = {
 		ONE(2, 10, 7, "a.tar.zst", VERIFIED),
@@ -217,7 +207,6 @@ static void bucket_alone_must_be_unambiguous(void **state)
 	};
 	const struct catalog_entry *out;
 
-	(void)state;
 	USE(list);
 	assert_int_equal(find(NULL, &out), ERR_REFUSED);
 	is_found("b", 1);
@@ -227,7 +216,7 @@ static void bucket_alone_must_be_unambiguous(void **state)
 	assert_int_equal(find(NULL, &out), ERR_MISSING);
 }
 
-static void a_listing_has_whole_entries_and_is_checked(void **state)
+static void a_listing_has_whole_entries_and_is_checked(void **)
 {
 	static const char dir[] = "tests/data/released/6c1e28a/restored";
 	static const char *const bad[] = { "kind", "verdict", "origin" };
@@ -236,7 +225,6 @@ static void a_listing_has_whole_entries_and_is_checked(void **state)
 	struct store *s;
 	struct json *j;
 
-	(void)state;
 	assert_int_equal(local_store_open(&s, dir, &e), 0);
 	assert_int_equal(catalog_read(&files, s, &e), 0);
 	assert_int_equal(host_listing_print(dir, &text, &e), 0);

@@ -74,14 +74,13 @@ static void copy(struct buf *to, const struct state *s, const char *name)
 	buf_append(to, cert->data, cert->len);
 }
 
-static void both_cas_are_trusted_during_rotation(void **state)
+static void both_cas_are_trusted_during_rotation(void **)
 {
 	static const char api[] = "kube-apiserver", ca[] = "kube-ca";
 	struct buf old = BUF_INIT(BUF_MAX_TEXT), old_api = old, both = old;
 	struct state s = STATE_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	update(&s);
 	copy(&old, &s, ca);
 	copy(&old_api, &s, api);
@@ -110,7 +109,7 @@ static void both_cas_are_trusted_during_rotation(void **state)
 }
 
 /* Otherwise every later `up` would reissue all of them. */
-static void old_ca_expiry_causes_one_reissue(void **state)
+static void old_ca_expiry_causes_one_reissue(void **)
 {
 	enum { DAY = 86400 };
 	struct state s = STATE_INIT;
@@ -118,7 +117,6 @@ static void old_ca_expiry_causes_one_reissue(void **state)
 	struct cert_info i;
 	const struct buf *ca;
 
-	(void)state;
 	update(&s);
 	ca = &state_get(&s, "kube-ca")->cert;
 	assert_int_equal(cert_read(ca->data, ca->len, &i, &e), 0);
@@ -132,13 +130,12 @@ static void old_ca_expiry_causes_one_reissue(void **state)
 	state_clear(&s);
 }
 
-static void an_expired_ca_can_be_rotated(void **state)
+static void an_expired_ca_can_be_rotated(void **)
 {
 	struct state s = STATE_INIT;
 	struct err e = ERR_INIT;
 	int64_t later = NOW + INT64_C(11) * 366 * 86400;
 
-	(void)state;
 	update(&s);
 	if (ca_rotate_renew(&s, CERT_ECDSA_P256, later, &e) < 0)
 		fail_msg("%s", e.text);
@@ -149,12 +146,11 @@ static void an_expired_ca_can_be_rotated(void **state)
 	state_clear(&s);
 }
 
-static void a_new_ca_needs_the_old_key(void **state)
+static void a_new_ca_needs_the_old_key(void **)
 {
 	struct state s = STATE_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	update(&s);
 	buf_clear(&state_add(&s, "kube-ca", &e)->key);
 	assert_int_equal(ca_rotate_renew(&s, CERT_RSA_2048, NOW, &e), -1);

@@ -13,7 +13,7 @@ enum { FROM = 1700000000, DAY = 86400 };
 
 static struct cert_pair ca = CERT_PAIR_INIT;
 
-static int make_ca(void **state)
+static int make_ca(void **)
 {
 	const struct cert_spec w = {
 		.name = "kube-ca", .authority = true,
@@ -21,23 +21,20 @@ static int make_ca(void **state)
 	};
 	struct err e = ERR_INIT;
 
-	(void)state;
 	return cert_issue(&w, NULL, &ca, &e);
 }
 
-static int drop_ca(void **state)
+static int drop_ca(void **)
 {
-	(void)state;
 	cert_pair_clear(&ca);
 	return 0;
 }
 
-static void a_root_ca_is_self_signed(void **state)
+static void a_root_ca_is_self_signed(void **)
 {
 	struct cert_info i;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(cert_read(ca.cert.data, ca.cert.len, &i, &e), 0);
 	assert_string_equal(i.name, "kube-ca");
 	assert_string_equal(i.group, "");
@@ -50,7 +47,7 @@ static void a_root_ca_is_self_signed(void **state)
 	assert_memory_equal(ca.key.data, "-----BEGIN RSA PRIVATE KEY-----", 31);
 }
 
-static void a_ca_issues_for_given_names(void **state)
+static void a_ca_issues_for_given_names(void **)
 {
 	static const char *const hosts[] = {
 		"10.0.0.11", "fd13::1", "localhost", "kubernetes.default.svc",
@@ -64,7 +61,6 @@ static void a_ca_issues_for_given_names(void **state)
 	struct cert_info i;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(cert_issue(&w, &ca, &p, &e), 0);
 	assert_int_equal(cert_read(p.cert.data, p.cert.len, &i, &e), 0);
 	assert_string_equal(i.name, "system:node:m1");
@@ -97,7 +93,7 @@ static void make_middle(const struct cert_pair *by, int64_t until,
 	buf_puts(&out->cert, by->cert.data);
 }
 
-static void intermediates_are_appended(void **state)
+static void intermediates_are_appended(void **)
 {
 	const struct cert_spec w = {
 		.name = "x", .client = true, .key = CERT_ECDSA_P256,
@@ -110,7 +106,6 @@ static void intermediates_are_appended(void **state)
 	struct err e = ERR_INIT;
 	size_t len;
 
-	(void)state;
 	make_middle(&ca, FROM + 5 * DAY, &middle);
 	assert_int_equal(cert_issue(&w, &middle, &p, &e), 0);
 	at = p.cert.data;
@@ -131,7 +126,7 @@ static void intermediates_are_appended(void **state)
 	cert_pair_clear(&middle);
 }
 
-static void a_key_can_be_kept(void **state)
+static void a_key_can_be_kept(void **)
 {
 	const struct cert_spec w = {
 		.name = "x", .client = true, .keep = &ca.key,
@@ -140,7 +135,6 @@ static void a_key_can_be_kept(void **state)
 	struct cert_pair p = CERT_PAIR_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(cert_issue(&w, &ca, &p, &e), 0);
 	assert_string_equal(p.key.data, ca.key.data);
 	assert_false(cert_is_same(&p.cert, &ca.cert));
@@ -148,7 +142,7 @@ static void a_key_can_be_kept(void **state)
 	cert_pair_clear(&p);
 }
 
-static void invalid_pem_is_rejected(void **state)
+static void invalid_pem_is_rejected(void **)
 {
 	static const char *const bad[] = {
 		"", "x", "-----BEGIN CERTIFICATE-----",
@@ -165,7 +159,6 @@ static void invalid_pem_is_rejected(void **state)
 	struct cert_info i;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (size_t k = 0; k < COUNT(bad); k++) {
 		assert_int_equal(cert_read(bad[k], strlen(bad[k]), &i, &e), -1);
 		assert_int_equal(e.kind, ERR_CORRUPT);

@@ -21,12 +21,11 @@ static struct encryption_config keys(const struct state *s)
 	return x;
 }
 
-static void a_key_is_added_before_use(void **state)
+static void a_key_is_added_before_use(void **)
 {
 	struct state s = STATE_INIT, before = STATE_INIT;
 	struct encryption_config old, x;
 
-	(void)state;
 	assert_int_equal(encryption_rotate_first(&s, &e), 0);
 	buf_puts(&before.encryption, s.encryption.data);
 	old = keys(&s);
@@ -53,11 +52,10 @@ static void a_key_is_added_before_use(void **state)
 	state_clear(&s);
 }
 
-static void no_key_is_ever_dropped(void **state)
+static void no_key_is_ever_dropped(void **)
 {
 	struct state s = STATE_INIT;
 
-	(void)state;
 	assert_int_equal(encryption_rotate_first(&s, &e), 0);
 	while (encryption_rotate_begin(&s, &e) == 0) {
 		assert_int_equal(encryption_rotate_switch(&s, &e), 0);
@@ -68,12 +66,11 @@ static void no_key_is_ever_dropped(void **state)
 	state_clear(&s);
 }
 
-static void the_provider_stays(void **state)
+static void the_provider_stays(void **)
 {
 	struct state s = STATE_INIT;
 	const char *first;
 
-	(void)state;
 	buf_puts(&s.encryption, "resources:\n- providers:\n"
 	         "  - secretbox: {keys: [{name: 'a: b', secret: YWJj}]}\n"
 	         "  - aescbc: {keys: [{name: c, secret: ZGVm}]}\n");
@@ -87,11 +84,10 @@ static void the_provider_stays(void **state)
 	state_clear(&s);
 }
 
-static void a_state_without_usable_keys_lacks_those_of_a_snapshot(void **state)
+static void a_state_without_usable_keys_lacks_those_of_a_snapshot(void **)
 {
 	struct state own = STATE_INIT, snapshot = STATE_INIT;
 
-	(void)state;
 	assert_int_equal(encryption_rotate_first(&snapshot, &e), 0);
 	buf_puts(&own.encryption, "resources:\n- providers: [identity: {}]\n");
 	assert_true(encryption_rotate_drops(
@@ -103,12 +99,11 @@ static void a_state_without_usable_keys_lacks_those_of_a_snapshot(void **state)
 }
 
 /* The API server accepts a block scalar, and base64 without padding in it. */
-static void a_key_may_be_a_block_scalar(void **state)
+static void a_key_may_be_a_block_scalar(void **)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct encryption_config x;
 
-	(void)state;
 	buf_puts(&text, "resources:\n- providers:\n  - aescbc:\n"
 	         "      keys:\n      - name: one\n        secret: |\n"
 	         "          MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3\n");

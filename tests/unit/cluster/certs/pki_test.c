@@ -99,7 +99,7 @@ static void check_pair(const struct state *s, const char *name, const char *ca,
 	assert_true(i.until > NOW + INT64_C(3650) * 86400);
 }
 
-static void a_second_run_issues_nothing(void **state)
+static void a_second_run_issues_nothing(void **)
 {
 	static const char *const api[] = {
 		"10.0.0.11", "master-1", "lb.example.com", "10.43.0.1",
@@ -111,7 +111,6 @@ static void a_second_run_issues_nothing(void **state)
 	const struct cert_pair *p;
 	struct stat st;
 
-	(void)state;
 	read_config(&c, "authentication: {sans: [lb.example.com]}\n");
 	expect(&s, &c, false, ALL);
 	assert_int_equal(s.count, 0);
@@ -155,14 +154,13 @@ static void a_second_run_issues_nothing(void **state)
 	config_clear(&c);
 }
 
-static void a_lost_ca_is_not_recreated(void **state)
+static void a_lost_ca_is_not_recreated(void **)
 {
 	struct config c;
 	struct state s = STATE_INIT;
 	struct pki_changes out = PKI_CHANGES_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	read_config(&c, "");
 	assert_non_null(state_add(&s, "kube-admin", &e));
 	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, true, &out,
@@ -205,13 +203,12 @@ static void let_end(struct state *s, const char *name)
 	*to = p;
 }
 
-static void token_key_survives_expiry(void **state)
+static void token_key_survives_expiry(void **)
 {
 	struct config c;
 	struct state s = STATE_INIT;
 	struct buf before = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	read_config(&c, "");
 	make_old(&s, &c, NOW);
 	let_end(&s, "kube-service-account-token");
@@ -228,7 +225,7 @@ static void token_key_survives_expiry(void **state)
 	config_clear(&c);
 }
 
-static void an_unusable_ca_is_reported(void **state)
+static void an_unusable_ca_is_reported(void **)
 {
 	struct config c;
 	struct state s = STATE_INIT;
@@ -236,7 +233,6 @@ static void an_unusable_ca_is_reported(void **state)
 	struct err e = ERR_INIT;
 	struct cert_pair *ca;
 
-	(void)state;
 	read_config(&c, "");
 	make_old(&s, &c, NOW - INT64_C(11) * 365 * 86400);
 	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, true, &out,
@@ -260,7 +256,7 @@ static void an_unusable_ca_is_reported(void **state)
 	config_clear(&c);
 }
 
-static void a_ca_is_adopted_once(void **state)
+static void a_ca_is_adopted_once(void **)
 {
 	const struct cert_spec w = {
 		.name = "Acme", .authority = true, .key = CERT_ECDSA_P256,
@@ -271,7 +267,6 @@ static void a_ca_is_adopted_once(void **state)
 	struct state s = STATE_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(cert_issue(&w, NULL, &acme, &e), 0);
 	assert_int_equal(cert_issue(&w, NULL, &other, &e), 0);
 	assert_int_equal(pki_adopt(&s, &acme, &out, &e), 0);
@@ -292,14 +287,13 @@ static void a_ca_is_adopted_once(void **state)
 }
 
 /* In a cluster that RKE built, kube-ca signs for etcd, too. */
-static void an_etcd_ca_can_be_added_later(void **state)
+static void an_etcd_ca_can_be_added_later(void **)
 {
 	static const char etcd[] = "kube-etcd-10-0-0-11";
 	struct state s = STATE_INIT;
 	struct err e = ERR_INIT;
 	struct config c;
 
-	(void)state;
 	read_config(&c, "");
 	make_old(&s, &c, NOW);
 	state_remove(&s, PKI_ETCD_CA);
@@ -327,7 +321,7 @@ static void an_etcd_ca_can_be_added_later(void **state)
 	config_clear(&c);
 }
 
-static void a_truncated_state_is_rejected(void **state)
+static void a_truncated_state_is_rejected(void **)
 {
 	struct config c;
 	struct state s = STATE_INIT, cut = STATE_INIT;
@@ -335,7 +329,6 @@ static void a_truncated_state_is_rejected(void **state)
 	struct err e = ERR_INIT;
 	struct stat st;
 
-	(void)state;
 	read_config(&c, "");
 	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, true, &out,
 	                            &e), 0);
@@ -354,12 +347,11 @@ static void a_truncated_state_is_rejected(void **state)
 	config_clear(&c);
 }
 
-static void a_shared_node_cert_is_kept(void **state)
+static void a_shared_node_cert_is_kept(void **)
 {
 	struct config c;
 	struct state s = STATE_INIT;
 
-	(void)state;
 	read_config(&c, SELF_SIGNED);
 	expect(&s, &c, true, ALL_SELF_SIGNED);
 	/* the name in RKE's state */
@@ -372,12 +364,11 @@ static void a_shared_node_cert_is_kept(void **state)
 }
 
 /* The certificate fits any name that the cloud provider assigns. */
-static void cloud_named_nodes_share_a_cert(void **state)
+static void cloud_named_nodes_share_a_cert(void **)
 {
 	struct config c;
 	struct state s = STATE_INIT;
 
-	(void)state;
 	read_config(&c, "cloud_provider: {name: aws}\n");
 	expect(&s, &c, true, COMMON "kube-node: it is missing\n"
 	       "kube-etcd-10-0-0-11: it is missing\n");
@@ -390,13 +381,12 @@ static void cloud_named_nodes_share_a_cert(void **state)
 	config_clear(&c);
 }
 
-static void serving_certs_are_optional(void **state)
+static void serving_certs_are_optional(void **)
 {
 	struct config c;
 	struct state s = STATE_INIT;
 	const struct cert_pair *p;
 
-	(void)state;
 	read_config(&c, SELF_SIGNED);
 	expect(&s, &c, true, ALL_SELF_SIGNED);
 	config_clear(&c);
@@ -411,14 +401,13 @@ static void serving_certs_are_optional(void **state)
 	config_clear(&c);
 }
 
-static void valid_certs_can_be_rotated(void **state)
+static void valid_certs_can_be_rotated(void **)
 {
 	static const char tokens[] = "kube-service-account-token";
 	struct config c;
 	struct state s = STATE_INIT;
 	struct buf key = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	read_config(&c, "");
 	expect(&s, &c, true, ALL);
 	buf_puts(&key, state_get(&s, tokens)->key.data);
@@ -443,13 +432,12 @@ static void valid_certs_can_be_rotated(void **state)
 	config_clear(&c);
 }
 
-static void a_renamed_host_gets_a_new_kubelet_certificate(void **state)
+static void a_renamed_host_gets_a_new_kubelet_certificate(void **)
 {
 	struct state s = STATE_INIT;
 	struct config c;
 	char *name;
 
-	(void)state;
 	read_config(&c, SELF_SIGNED);
 	expect(&s, &c, true, ALL_SELF_SIGNED);
 	name = c.nodes[1].name;
@@ -489,12 +477,11 @@ static void reissue(struct state *s, const char *name, const char *cn,
 	assert_int_equal(cert_issue(&w, state_get(s, PKI_CA), p, &e), 0);
 }
 
-static void only_subjects_that_grant_rights_must_match(void **state)
+static void only_subjects_that_grant_rights_must_match(void **)
 {
 	struct state s = STATE_INIT;
 	struct config c;
 
-	(void)state;
 	read_config(&c, "");
 	expect(&s, &c, true, ALL);
 	reissue(&s, "kube-apiserver-proxy-client", "front-proxy-client", NULL);
@@ -509,12 +496,11 @@ static void only_subjects_that_grant_rights_must_match(void **state)
 	config_clear(&c);
 }
 
-static void no_key_is_used_twice(void **state)
+static void no_key_is_used_twice(void **)
 {
 	struct state s = STATE_INIT;
 	struct config c = CONFIG_INIT;
 
-	(void)state;
 	read_config(&c, "");
 	expect(&s, &c, true, ALL);
 	for (size_t i = 0; i < s.count; i++) {
@@ -545,12 +531,11 @@ static void reconfigure(struct state *s, const char *more, const char *want)
 	assert_int_equal(c.hardening.signs_backups, s->signer[0] != '\0');
 }
 
-static void an_existing_cluster_signs_only_on_request(void **state)
+static void an_existing_cluster_signs_only_on_request(void **)
 {
 	AUTO(state_clear) struct state s = STATE_INIT;
 	char first[sizeof(s.signer)];
 
-	(void)state;
 	reconfigure(&s, "", ALL);
 	reconfigure(&s, ENCRYPTED(""), "");
 	assert_string_equal(s.signer, "");
@@ -569,11 +554,10 @@ static void an_existing_cluster_signs_only_on_request(void **state)
 	assert_int_equal(s.signing_key.len, 0);
 }
 
-static void a_new_encrypted_cluster_signs(void **state)
+static void a_new_encrypted_cluster_signs(void **)
 {
 	AUTO(state_clear) struct state s = STATE_INIT;
 
-	(void)state;
 	reconfigure(&s, ENCRYPTED(""), COMMON PKI_SIGNING ": it is missing\n"
 	            "kube-etcd-10-0-0-11: it is missing\n" NODES);
 	assert_non_null(strstr(s.signer, "ed25519:"));

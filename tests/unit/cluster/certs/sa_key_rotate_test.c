@@ -38,13 +38,12 @@ static unsigned count_keys(const struct buf *key)
 	return n;
 }
 
-static void a_key_is_added_before_it_signs(void **state)
+static void a_key_is_added_before_it_signs(void **)
 {
 	struct state s = STATE_INIT;
 	struct err e = ERR_INIT;
 	char old[2048], new[2048];
 
-	(void)state;
 	set_up(&s);
 	assert_false(sa_key_rotate_has_old(&s));
 	STR_COPY(old, tokens(&s)->key.data);
@@ -80,12 +79,11 @@ static void a_key_is_added_before_it_signs(void **state)
 	state_clear(&s);
 }
 
-static void without_a_key_there_is_nothing_to_replace(void **state)
+static void without_a_key_there_is_nothing_to_replace(void **)
 {
 	struct state s = STATE_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(sa_key_rotate_begin(&s, CERT_ECDSA_P256, NOW, &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);
 	assert_int_equal(sa_key_rotate_switch(&s, &e), 0);

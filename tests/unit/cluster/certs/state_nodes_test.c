@@ -45,12 +45,11 @@ static bool update(struct state_nodes *s, const char *nodes)
 #define CP "- {address: 10.0.0.11, role: [etcd, controlplane], " \
 	"hostname_override: M1}\n"
 
-static void a_removed_node_is_remembered(void **state)
+static void a_removed_node_is_remembered(void **)
 {
 	struct state_nodes s = STATE_NODES_INIT;
 	const struct state_node *n;
 
-	(void)state;
 	assert_true(update(&s, CP "- {address: 10.0.0.14, port: 2222, "
 	                   "user: u, role: [worker]}\n"));
 	assert_false(update(&s, CP));
@@ -69,7 +68,7 @@ static void a_removed_node_is_remembered(void **state)
 	state_nodes_clear(&s);
 }
 
-static void nodes_survive_a_round_trip(void **state)
+static void nodes_survive_a_round_trip(void **)
 {
 	struct state_nodes s = STATE_NODES_INIT, again = STATE_NODES_INIT;
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
@@ -77,7 +76,6 @@ static void nodes_survive_a_round_trip(void **state)
 	struct err e = ERR_INIT;
 	struct json *j = NULL;
 
-	(void)state;
 	assert_true(update(&s, CP));
 	jsonout_object(&o, NULL);
 	state_nodes_print(&s, &o);
@@ -96,11 +94,10 @@ static void nodes_survive_a_round_trip(void **state)
 }
 
 /* RKE's state includes its defaults, which do not count as a change. */
-static void rke_nodes_are_read(void **state)
+static void rke_nodes_are_read(void **)
 {
 	struct state_nodes s = STATE_NODES_INIT;
 
-	(void)state;
 	read_list(&s, "[{\"address\":\"10.0.0.11\",\"port\":\"22\","
 	          "\"internalAddress\":\"\",\"role\":[\"controlplane\","
 	          "\"etcd\"],\"hostnameOverride\":\"M1\",\"user\":\"rke\"},"

@@ -18,7 +18,7 @@
 static char dir[64], path[96];
 static struct cert_pair pair = CERT_PAIR_INIT, other = CERT_PAIR_INIT;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
 	const struct cert_spec w = {
 		.name = "kube-ca", .authority = true, .key = CERT_ECDSA_P256,
@@ -26,7 +26,6 @@ static int set_up(void **state)
 	};
 	struct err e = ERR_INIT;
 
-	(void)state;
 	tempname(dir, sizeof(dir), "state");
 	if (mkdtemp(dir) == NULL)
 		return -1;
@@ -35,9 +34,8 @@ static int set_up(void **state)
 	       : cert_issue(&w, NULL, &other, &e);
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	(void)unlink(path);
 	cert_pair_clear(&pair);
 	cert_pair_clear(&other);
@@ -80,14 +78,13 @@ static void expect_refused(const char *text, enum err_kind kind,
 	buf_close(&b);
 }
 
-static void state_survives_a_round_trip(void **state)
+static void state_survives_a_round_trip(void **)
 {
 	struct state s = STATE_INIT, again = STATE_INIT;
 	struct cert_pair *p;
 	struct err e = ERR_INIT;
 	struct stat st;
 
-	(void)state;
 	p = state_add(&s, "kube-ca", &e);
 	assert_non_null(p);
 	buf_puts(&p->cert, pair.cert.data);
@@ -119,13 +116,12 @@ static void state_survives_a_round_trip(void **state)
 	assert_null(again.encryption.data);
 }
 
-static void an_rke_state_is_read(void **state)
+static void an_rke_state_is_read(void **)
 {
 	static const char *const which[] = { "desiredState", "currentState" };
 	struct buf b = BUF_INIT(BUF_MAX_STATE);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		struct state s = STATE_INIT;
 
@@ -139,11 +135,10 @@ static void an_rke_state_is_read(void **state)
 	buf_close(&b);
 }
 
-static void an_invalid_state_is_rejected(void **state)
+static void an_invalid_state_is_rejected(void **)
 {
 	struct buf b = BUF_INIT(BUF_MAX_STATE);
 
-	(void)state;
 	expect_refused("{\"desiredState\":{}}", ERR_CORRUPT,
 	               "it contains no certificates");
 	expect_refused("{\"schema\":4}", ERR_REFUSED,
@@ -169,12 +164,11 @@ static void expect_missing(const char *file, const char *message)
 		fail_msg("%s", e.text);
 }
 
-static void the_missing_file_is_named(void **state)
+static void the_missing_file_is_named(void **)
 {
 	char file[96];
 	FILE *f;
 
-	(void)state;
 	expect_missing("absent.yml",
 	               "absent.yml not found in the current directory\n");
 	(void)snprintf(file, sizeof(file), "%s/new.yml", dir);

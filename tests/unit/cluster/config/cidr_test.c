@@ -8,7 +8,7 @@
 #include "cluster/config/cidr.h"
 #include "util/base/macro.h"
 
-static void ranges_are_validated(void **state)
+static void ranges_are_validated(void **)
 {
 	static const char *const good[] = {
 		"10.43.0.0/16", "0.0.0.0/0", "10.0.0.1/32", "fd13::/120",
@@ -20,7 +20,6 @@ static void ranges_are_validated(void **state)
 		"10.43.0.0/16 ", "10.43.0.0/16,,fd13::/120",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(good); i++)
 		assert_true(cidr_is_valid(good[i]));
 	for (size_t i = 0; i < COUNT(bad); i++)
@@ -28,9 +27,8 @@ static void ranges_are_validated(void **state)
 			fail_msg("'%s' was taken", bad[i]);
 }
 
-static void containment_is_computed(void **state)
+static void containment_is_computed(void **)
 {
-	(void)state;
 	assert_true(cidr_contains("10.43.0.0/16", "10.43.255.1"));
 	assert_false(cidr_contains("10.43.0.0/16", "10.44.0.1"));
 	assert_true(cidr_contains("10.43.0.0/20", "10.43.15.255"));
@@ -46,11 +44,10 @@ static void containment_is_computed(void **state)
 	assert_true(cidr_overlap("10.1.0.0/16,fd00::/8", "fd13::/120"));
 }
 
-static void the_nth_address_is_computed(void **state)
+static void the_nth_address_is_computed(void **)
 {
 	char a[64];
 
-	(void)state;
 	assert_true(cidr_address("10.43.0.0/16", 1, a));
 	assert_string_equal(a, "10.43.0.1");
 	assert_true(cidr_address("10.43.7.9/16", 10, a));

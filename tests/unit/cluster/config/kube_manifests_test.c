@@ -56,9 +56,8 @@ static void expect_json(const char *text, const char *want)
 	buf_close(&said);
 }
 
-static void json_matches_the_yaml(void **state)
+static void json_matches_the_yaml(void **)
 {
-	(void)state;
 	expect_json("a: 12\nb: '12'\nc: true\nd: \"true\"\ne:\nf: ''\n",
 	            "{\n  \"a\": 12,\n  \"b\": \"12\",\n  \"c\": true,\n"
 	            "  \"d\": \"true\",\n  \"e\": null,\n  \"f\": \"\"\n}\n");
@@ -73,9 +72,8 @@ static void json_matches_the_yaml(void **state)
 	            "    {}\n  ]\n}\n");
 }
 
-static void documents_are_objects(void **state)
+static void documents_are_objects(void **)
 {
-	(void)state;
 	expect("", "");
 	expect("# nothing\n---\n\n--- # nothing either\n", "");
 	expect("---\napiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n"
@@ -89,9 +87,8 @@ static void documents_are_objects(void **state)
 	       "\n  key: |\n    -----BEGIN\n    ---\n", "v1 Secret - d\n");
 }
 
-static void items_of_a_list_are_objects(void **state)
+static void items_of_a_list_are_objects(void **)
 {
-	(void)state;
 	expect("apiVersion: v1\nkind: List\nitems:\n- apiVersion: v1\n"
 	       "  kind: ConfigMap\n  metadata: {name: a, namespace: b}\n"
 	       "  data: {x: \"1\"}\n- apiVersion: v1\n  kind: Pod\n"
@@ -102,7 +99,7 @@ static void items_of_a_list_are_objects(void **state)
 }
 
 /* As `kubectl get -o yaml` prints it. */
-static void server_fields_are_dropped(void **state)
+static void server_fields_are_dropped(void **)
 {
 	static const char saved[] =
 		"apiVersion: v1\ndata: {uid: x, status: \"1\"}\nkind: "
@@ -114,7 +111,6 @@ static void server_fields_are_dropped(void **state)
 	struct kube_manifests all = KUBE_MANIFESTS_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(kube_manifests_add(&all, "x.yml", saved, &e), 0);
 	assert_int_equal(all.count, 1);
 	assert_string_equal(all.list[0].text, "apiVersion: v1\n"
@@ -124,9 +120,8 @@ static void server_fields_are_dropped(void **state)
 	kube_manifests_clear(&all);
 }
 
-static void invalid_objects_are_reported(void **state)
+static void invalid_objects_are_reported(void **)
 {
-	(void)state;
 	expect("apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n---\nkind: x\n",
 	       "x.yml, document 2: apiVersion is missing");
 	expect("apiVersion: v1\nkind: Pod\n",
@@ -154,7 +149,7 @@ static int print(size_t which, const struct config *c,
 	return default_addons_print(&default_addons_all[which], c, k, out, &e);
 }
 
-static void builtin_addons_are_complete(void **state)
+static void builtin_addons_are_complete(void **)
 {
 	static const char dns[] =
 		"dns: {upstreamnameservers: [1.1.1.1, 9.9.9.9]}\n"
@@ -167,7 +162,6 @@ static void builtin_addons_are_complete(void **state)
 	char path[64];
 	int fd;
 
-	(void)state;
 	tempname(path, sizeof(path), "builtin");
 	fd = mkstemp(path);
 	assert_true(fd >= 0);

@@ -35,9 +35,8 @@ static int installer_of(const char *text)
 	return who;
 }
 
-static void the_plugin_selects_the_installer(void **state)
+static void the_plugin_selects_the_installer(void **)
 {
-	(void)state;
 	assert_int_equal(installer_of("network: {plugin: routes}"),
 	                 NETWORK_PLUGIN_ON_HOSTS);
 	assert_int_equal(installer_of("network: {plugin: flannel}"),
@@ -52,11 +51,10 @@ static void the_plugin_selects_the_installer(void **state)
 }
 
 /* Check for each network whether it has a built-in manifest. */
-static void addon_networks_have_manifests(void **state)
+static void addon_networks_have_manifests(void **)
 {
 	char names[NETWORK_PLUGIN_NAMES], text[60];
 
-	(void)state;
 	network_plugin_names(names);
 	for (char *at = names, *name; (name = strsep(&at, " ")) != NULL;) {
 		bool has = false;

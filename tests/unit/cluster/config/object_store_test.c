@@ -22,7 +22,7 @@ static void read_config(struct config *c, const char *text)
 #define S3 "services: {etcd: {backup_config: {s3backupconfig: " \
 	"{bucket_name: b, region: eu, access_key: k, machine_role: yes}}}}"
 
-static void options_override_the_file(void **state)
+static void options_override_the_file(void **)
 {
 	char other[] = "other", empty[] = "";
 	const struct s3_flags f = { .bucket_name = other, .region = empty };
@@ -30,7 +30,6 @@ static void options_override_the_file(void **state)
 	struct err e = ERR_INIT;
 	struct config c;
 
-	(void)state;
 	read_config(&c, S3);
 	s = object_store_of(&c);
 	assert_string_equal(s.bucket_name, "b");
@@ -45,13 +44,12 @@ static void options_override_the_file(void **state)
 	config_clear(&c);
 }
 
-static void a_missing_bucket_is_rejected(void **state)
+static void a_missing_bucket_is_rejected(void **)
 {
 	const struct s3_flags f = { .on = true };
 	struct err e = ERR_INIT;
 	struct config c;
 
-	(void)state;
 	read_config(&c, "a: b");
 	assert_int_equal(s3_flags_apply(&f, &c, &e), -1);
 	assert_string_equal(ERR_TEXT(&e), "--s3 needs --bucket-name, or "
@@ -59,11 +57,10 @@ static void a_missing_bucket_is_rejected(void **state)
 	config_clear(&c);
 }
 
-static void the_cluster_yml_may_have_each_key(void **state)
+static void the_cluster_yml_may_have_each_key(void **)
 {
 	struct schema_key key;
 
-	(void)state;
 #define X(name) assert_true(schema_find("s3", #name, &key)); \
 	assert_int_equal(key.kind, SCHEMA_TEXT);
 	OBJECT_STORE_TEXTS(X)

@@ -48,7 +48,7 @@ static int allocatable(const char *args, const char *size,
 	return rc;
 }
 
-static void reservations_are_subtracted(void **state)
+static void reservations_are_subtracted(void **)
 {
 	static const char recipe[] =
 		"      kube-reserved: cpu=1,memory=2Gi,ephemeral-storage=1Gi\n"
@@ -59,7 +59,6 @@ static void reservations_are_subtracted(void **state)
 	struct reservations_size s;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(allocatable(recipe, "32,64Gi,100Gi", &s, &e), 0);
 	assert_int_equal(s.cpu, 30000);
 	assert_int_equal(s.memory, 61 * GIB - 500 * MIB);
@@ -80,7 +79,7 @@ static void reservations_are_subtracted(void **state)
 	                    "invalid quantity 'one'");
 }
 
-static void quantities_are_parsed(void **state)
+static void quantities_are_parsed(void **)
 {
 	static const struct { const char *text; int64_t milli; } good[] = {
 		{ "1", 1000 }, { "100m", 100 }, { "1.5", 1500 },
@@ -95,7 +94,6 @@ static void quantities_are_parsed(void **state)
 	struct err e = ERR_INIT;
 	int64_t v;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(good); i++) {
 		assert_true(reservations_quantity(good[i].text, &v));
 		assert_int_equal(v, good[i].milli);
@@ -109,7 +107,7 @@ static void quantities_are_parsed(void **state)
 }
 
 /* Report the enforced limits, and whether they are too low. */
-static void only_enforced_limits_are_listed(void **state)
+static void only_enforced_limits_are_listed(void **)
 {
 	static const struct {
 		const char *enforced, *group, *memory;
@@ -123,7 +121,6 @@ static void only_enforced_limits_are_listed(void **state)
 		{ "pods", "/system.slice", "500Mi", 0, false },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct reservations_limit all[RESERVATIONS_LIMITS];
 		struct config c = CONFIG_INIT;

@@ -9,7 +9,7 @@
 #include "cluster/config/schema.h"
 #include "util/base/macro.h"
 
-static void keys_have_their_types(void **state)
+static void keys_have_their_types(void **)
 {
 	static const struct {
 		const char *map, *key;
@@ -30,7 +30,6 @@ static void keys_have_their_types(void **state)
 	};
 	struct schema_key k;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_true(schema_find(t[i].map, t[i].key, &k));
 		assert_int_equal(k.kind, t[i].kind);
@@ -42,11 +41,10 @@ static void keys_have_their_types(void **state)
 	assert_false(schema_find("none", "nodes", &k));
 }
 
-static void misspelt_keys_get_a_suggestion(void **state)
+static void misspelt_keys_get_a_suggestion(void **)
 {
 	char near[64] = "";
 
-	(void)state;
 	assert_true(schema_nearest("services", "kube_api", near));
 	assert_string_equal(near, "kube-api");
 	assert_true(schema_nearest("backup", "s3_backup_config", near));

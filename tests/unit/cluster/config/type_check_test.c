@@ -50,9 +50,8 @@ static void read_text(const char *text, struct yaml **out)
 		fail_msg("%s", e.text);
 }
 
-static void scalars_are_read_as_by_rke(void **state)
+static void scalars_are_read_as_by_rke(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(scalars); i++) {
 		char line[64], whole[32] = "-", fraction[32] = "-";
 		const struct yaml_node *n;
@@ -80,7 +79,7 @@ static void scalars_are_read_as_by_rke(void **state)
 }
 
 /* Try each type of value where another type is expected. */
-static void fields_accept_what_rke_accepts(void **state)
+static void fields_accept_what_rke_accepts(void **)
 {
 	static const struct {
 		const char *text;
@@ -104,7 +103,6 @@ static void fields_accept_what_rke_accepts(void **state)
 		{ "ssh_agent_auth: NULL", NULL },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		struct diag notes = DIAG_INIT;
 		struct yaml *y;
@@ -120,14 +118,13 @@ static void fields_accept_what_rke_accepts(void **state)
 	}
 }
 
-static void zero_is_a_valid_string(void **state)
+static void zero_is_a_valid_string(void **)
 {
 	struct config c = CONFIG_INIT;
 	struct diag notes = DIAG_INIT;
 	struct err e = ERR_INIT;
 	struct yaml *y;
 
-	(void)state;
 	read_text("cluster_name: 0\naddon_job_timeout: 0\n"
 	          "services: {etcd: {retention: null, backup_config: "
 	          "{retention: 0}}}\n"

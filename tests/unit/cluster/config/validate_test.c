@@ -30,19 +30,17 @@ static void write_file(const char *text)
 	assert_int_equal(fclose(f), 0);
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
 	int fd;
 
-	(void)state;
 	tempname(path, sizeof(path), "rules");
 	fd = mkstemp(path);
 	return fd < 0 ? -1 : close(fd);
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	return unlink(path);
 }
 
@@ -71,9 +69,8 @@ static void expect(const char *text, const char *want)
 	config_clear(&c);
 }
 
-static void common_files_are_accepted(void **state)
+static void common_files_are_accepted(void **)
 {
-	(void)state;
 	expect(NODE, "");
 	expect("\xef\xbb\xbf---\r\nnodes:\r\n- address: 10.0.0.1\r\n"
 	       "  user: u\r\n  role:\r\n  - etcd\r\n  - controlplane\r\n"
@@ -100,9 +97,8 @@ static void common_files_are_accepted(void **state)
 	       "    cluster_dns_server: 169.254.20.10\n", "");
 }
 
-static void unknown_keys_are_reported(void **state)
+static void unknown_keys_are_reported(void **)
 {
-	(void)state;
 	expect(NODE "services:\n  kube_api:\n    pod_security_policy: true\n",
 	       "W 6:3 services: unknown key 'kube_api' is ignored; did you "
 	       "mean 'kube-api'?\n");
@@ -125,9 +121,8 @@ static void unknown_keys_are_reported(void **state)
 	       "W 5:20 restore.restore: this setting is ignored\n");
 }
 
-static void all_type_errors_are_reported(void **state)
+static void all_type_errors_are_reported(void **)
 {
-	(void)state;
 	expect("nodes:\n- address: a\n  user: u\n  role: etcd\n"
 	       "- address: b\n  user: u\n  role: [controlplane, worker]\n"
 	       "  labels: x\nssh_agent_auth: 'true'\naddon_job_timeout: '30'\n"
@@ -143,9 +138,8 @@ static void all_type_errors_are_reported(void **state)
 	       "E 12:10 network: expected a map, not a string\n");
 }
 
-static void nodes_are_distinct_and_complete(void **state)
+static void nodes_are_distinct_and_complete(void **)
 {
-	(void)state;
 	expect("", "E 0:0 nodes: no nodes are defined\n");
 	expect("nodes:\n- address: <IP>\n  role: [etcd]\n  port: x\n"
 	       "- address: b_1\n  user: u\n  role: [master]\n"
@@ -173,9 +167,8 @@ static void nodes_are_distinct_and_complete(void **state)
 	       "by nodes[1]\n");
 }
 
-static void cidrs_must_be_consistent(void **state)
+static void cidrs_must_be_consistent(void **)
 {
-	(void)state;
 	expect(NODE "services:\n  kube-api: {service_cluster_ip_range: "
 	       "10.42.8.0/24}\n  kube-controller: {service_cluster_ip_range: "
 	       "10.42.8.0/24}\n",
@@ -197,9 +190,8 @@ static void cidrs_must_be_consistent(void **state)
 	       "expected a range such as 10.43.0.0/16\n");
 }
 
-static void sans_are_validated(void **state)
+static void sans_are_validated(void **)
 {
-	(void)state;
 	expect(NODE "authentication:\n  sans: [api.example.org, k8s, 10.0.0.9, "
 	       "'fd00::9', '*.example.org', 7seas]\n", "");
 	expect(NODE "authentication:\n  sans: ['https://api', 'api:6443', "
@@ -214,9 +206,8 @@ static void sans_are_validated(void **state)
 	       "address, so clients cannot use it\n");
 }
 
-static void pod_networks_are_known(void **state)
+static void pod_networks_are_known(void **)
 {
-	(void)state;
 	expect(NODE "network: {plugin: routes}\n", "");
 	expect(NODE "network: {plugin: calico, mtu: 1400}\n", "");
 	expect(NODE "network: {plugin: cilium}\n",
@@ -235,9 +226,8 @@ static void pod_networks_are_known(void **state)
 	       "printed by sha256sum\n");
 }
 
-static void disabled_snapshots_are_reported(void **state)
+static void disabled_snapshots_are_reported(void **)
 {
-	(void)state;
 	expect(NODE "services:\n  etcd:\n    snapshot: false\n"
 	       "    backup_config: {enabled: true}\n",
 	       "W 7:15 services.etcd.snapshot: scheduled snapshots are "
@@ -263,7 +253,7 @@ static void disabled_snapshots_are_reported(void **state)
 	       "1: use an odd number\n");
 }
 
-static void the_version_is_found(void **state)
+static void the_version_is_found(void **)
 {
 	static const struct { const char *text, *version; } t[] = {
 		{ NODE, "" },
@@ -274,7 +264,6 @@ static void the_version_is_found(void **state)
 		{ NODE "kubernetes_version: latest\n", "" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		struct config c = CONFIG_INIT;
 		struct diag n = DIAG_INIT;
@@ -291,9 +280,8 @@ static void the_version_is_found(void **state)
 	}
 }
 
-static void load_balancer_needs_a_free_port(void **state)
+static void load_balancer_needs_a_free_port(void **)
 {
-	(void)state;
 	expect(NODE "load_balancer: {host: lb.example.com, port: 443, "
 	       "weight: 1, timeout: 10m}\n", "");
 	expect(NODE "load_balancer: {host: 10.0.0.1, port: 8443}\n", "");
@@ -310,9 +298,8 @@ static void load_balancer_needs_a_free_port(void **state)
 	       "missing\n");
 }
 
-static void patience_has_limits(void **state)
+static void patience_has_limits(void **)
 {
-	(void)state;
 	expect(NODE "patience: 3\n", "");
 	expect(NODE "patience: -1\n",
 	       "E 5:11 patience: expected a number from 1 to 100\n");
@@ -320,7 +307,7 @@ static void patience_has_limits(void **state)
 	       "E 5:11 patience: expected a number from 1 to 100\n");
 }
 
-static void renamed_keys_have_two_names(void **state)
+static void renamed_keys_have_two_names(void **)
 {
 	static const char *const files[] = {
 		NODE "timeout_factor: 3\n"
@@ -329,7 +316,6 @@ static void renamed_keys_have_two_names(void **state)
 		"services: {etcd: {changes: 7d, gentle: true}}\n",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < 2; i++) {
 		struct config c = CONFIG_INIT;
 		struct err e = ERR_INIT;
@@ -350,9 +336,8 @@ static void renamed_keys_have_two_names(void **state)
 	       "one of them\n");
 }
 
-static void insecure_settings_are_reported(void **state)
+static void insecure_settings_are_reported(void **)
 {
-	(void)state;
 	expect(NODE "authorization: {mode: none}\n"
 	       "addons_include: [HTTP://a/b.yml, https://a/b.yml, http.yml]\n",
 	       "W 5:23 authorization.mode: 'none' gives every pod and kubelet "
@@ -367,7 +352,7 @@ static void insecure_settings_are_reported(void **state)
 	       "encrypted: set services.etcd.recipients\n");
 }
 
-static void removed_flags_are_reported(void **state)
+static void removed_flags_are_reported(void **)
 {
 	static const char old[] = NODE "services:\n  kube-api:\n"
 		"    pod_security_policy: true\n  kube-controller:\n"
@@ -377,7 +362,6 @@ static void removed_flags_are_reported(void **state)
 		"cloud_provider: {name: aws}\nkubernetes_version: v1.%s\n";
 	char text[600];
 
-	(void)state;
 	(void)snprintf(text, sizeof(text), old, "23.16");
 	expect(text, "");
 	(void)snprintf(text, sizeof(text), old, "26.9");
@@ -394,9 +378,8 @@ static void removed_flags_are_reported(void **state)
 	       "controller manager\n");
 }
 
-static void node_addresses_are_validated(void **state)
+static void node_addresses_are_validated(void **)
 {
-	(void)state;
 	expect(NODE "  internal_address: Node_1.example\n", "");
 	expect(NODE "  internal_address: \"1.2.3.4; id\"\n",
 	       "E 5:21 nodes[0].internal_address: invalid address '1.2.3.4; "
@@ -407,9 +390,8 @@ static void node_addresses_are_validated(void **state)
 	       "IP address or a DNS name\n");
 }
 
-static void values_cannot_change_manifests(void **state)
+static void values_cannot_change_manifests(void **)
 {
-	(void)state;
 	expect(NODE "dns: {upstreamnameservers: ['[fd00::1]:53', 1.1.1.1]}\n"
 	       "services: {kubelet: {cluster_domain: k8s.example.}}\n"
 	       "system_images: {coredns: 'r.example:5000/dns@sha256:0a'}\n"
@@ -449,9 +431,8 @@ static void values_cannot_change_manifests(void **state)
                         "the cluster uses " what "; set network.plugin to " \
                         "'none' and install a network that supports IPv6\n"
 
-static void routes_is_refused_for_ipv6(void **state)
+static void routes_is_refused_for_ipv6(void **)
 {
-	(void)state;
 	expect(NODE DUAL_STACK "network: {plugin: routes}\n",
 	       "E 7:19 network.plugin: " IPV4_ONLY("10.42.0.0/16,fd01::/64"));
 	expect(NODE DUAL_STACK, "W 0:0 network.plugin: a new cluster cannot "

@@ -18,20 +18,19 @@ static void check(const struct container_spec *s, const char *want)
 }
 
 /* An empty Entrypoint would make Docker drop the image's entrypoint. */
-static void unset_fields_use_image_defaults(void **state)
+static void unset_fields_use_image_defaults(void **)
 {
 	static const char *const none[] = { NULL };
 	const struct container_spec s = {
 		.image = "a:1", .entrypoint = none, .user = "", .group = "",
 	};
 
-	(void)state;
 	check(&s, "{\"Image\":\"a:1\",\"Cmd\":[],\"Env\":[],\"Labels\":{},"
 	      "\"HostConfig\":{\"Binds\":[],\"Privileged\":false,"
 	      "\"RestartPolicy\":{\"Name\":\"\"}}}");
 }
 
-static void every_field_is_sent(void **state)
+static void every_field_is_sent(void **)
 {
 	static const char *const program[] = { "/bin/x", "go", NULL };
 	static const char *const args[] = { "--a=\"1\"", NULL };
@@ -46,7 +45,6 @@ static void every_field_is_sent(void **state)
 		.labels = { { "l", "m" }, { "n", "o" } },
 	};
 
-	(void)state;
 	check(&s, "{\"Image\":\"a:1\",\"Entrypoint\":[\"/bin/x\",\"go\"],"
 	      "\"Cmd\":[\"--a=\\\"1\\\"\"],\"Env\":[\"A=1\",\"B=2\"],"
 	      "\"User\":\"1:2\",\"OpenStdin\":true,\"StdinOnce\":true,"
@@ -59,7 +57,7 @@ static void every_field_is_sent(void **state)
 }
 
 /* RKE and earlier Lifeboat releases find containers by these labels. */
-static void planned_container_matches_rke(void **state)
+static void planned_container_matches_rke(void **)
 {
 	struct desired_container c = {
 		.name = "etcd", .image = "e:1", .host_network = true,
@@ -67,7 +65,6 @@ static void planned_container_matches_rke(void **state)
 	};
 	struct container_spec s;
 
-	(void)state;
 	strvec_add(&c.entrypoint, "/etcd");
 	strvec_add(&c.binds, "/a:/b:z");
 	s = container_spec_planned(&c, "0f", "");

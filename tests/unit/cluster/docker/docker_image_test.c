@@ -26,9 +26,8 @@ static void reply(int fd, const char *body)
 	              "Content-Length: %zu\r\n\r\n%s", strlen(body), body);
 }
 
-static void *serve(void *arg)
+static void *serve(void *)
 {
-	(void)arg;
 	for (int i = 0; i < 2; i++) {
 		int fd = accept(listener, NULL, NULL);
 		size_t n = 0;
@@ -50,11 +49,10 @@ static void *serve(void *arg)
 	return NULL;
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 
-	(void)state;
 	tempname(path, sizeof(path), "docker");
 	STR_COPY(to.sun_path, path);
 	listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -62,9 +60,8 @@ static int set_up(void **state)
 	       : listen(listener, 4);
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	(void)close(listener);
 	return unlink(path);
 }
@@ -86,7 +83,7 @@ static int pull(const char *image, const char *body, struct err *e)
 	return rc;
 }
 
-static void pulls_by_tag_or_digest(void **state)
+static void pulls_by_tag_or_digest(void **)
 {
 	static const char *const t[][2] = {
 		{ "a:5000/kube:v1", "fromImage=a%3A5000/kube&tag=v1 " },
@@ -97,7 +94,6 @@ static void pulls_by_tag_or_digest(void **state)
 		  "fromImage=a%3A5000/kube&tag=sha256%3A0f " },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		struct err e = ERR_INIT;
 
@@ -107,14 +103,13 @@ static void pulls_by_tag_or_digest(void **state)
 	}
 }
 
-static void both_error_formats_are_reported(void **state)
+static void both_error_formats_are_reported(void **)
 {
 	static const char *const t[] = {
 		"{\"status\":\"x\"}\n{\"errorDetail\":{\"message\":\"no!\"}}\n",
 		"{\"error\":\"no!\"}\n",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		struct err e = ERR_INIT;
 

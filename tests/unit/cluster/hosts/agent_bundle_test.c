@@ -8,7 +8,7 @@
 
 #include "cluster/hosts/agent_bundle.h"
 
-static void former_names_are_links_to_one_binary(void **state)
+static void former_names_are_links_to_one_binary(void **)
 {
 	static const char *const links[] = {
 		"lifeboat-snapshotd", "lifeboat-restore", NULL,
@@ -24,7 +24,6 @@ static void former_names_are_links_to_one_binary(void **state)
 		"test \"$(readlink lifeboat-snapshotd)\" = lifeboat && "
 		"test \"$(readlink lifeboat-restore)\" = lifeboat", "w");
 
-	(void)state;
 	assert_non_null(check);
 	strvec_add(&bundle.paths, "/bin/sh");
 	strvec_add(&bundle.names, "usr/bin/lifeboat");

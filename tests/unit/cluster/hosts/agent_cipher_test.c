@@ -13,27 +13,24 @@
 static struct agent_cipher client, agent;
 static struct err e = ERR_INIT;
 
-static int open_both(void **state)
+static int open_both(void **)
 {
-	(void)state;
 	return agent_cipher_open(&client, &e) < 0 ||
 	       agent_cipher_open(&agent, &e) < 0;
 }
 
-static int close_both(void **state)
+static int close_both(void **)
 {
-	(void)state;
 	agent_cipher_close(&client);
 	agent_cipher_close(&agent);
 	return 0;
 }
 
-static void never_repeats_a_key_stream(void **state)
+static void never_repeats_a_key_stream(void **)
 {
 	char sent[2][sizeof(TEXT)] = { TEXT, TEXT }, reply[] = TEXT;
 	const size_t len = sizeof(TEXT);
 
-	(void)state;
 	assert_int_equal(agent_cipher_agree(&client, agent.public_key, &e), 0);
 	assert_int_equal(agent_cipher_agree(&agent, client.public_key, &e), 0);
 	assert_int_equal(agent_cipher_encrypt(&client, sent[0], len, &e), 0);
@@ -52,14 +49,13 @@ static void never_repeats_a_key_stream(void **state)
 	assert_string_equal(reply, TEXT);
 }
 
-static void does_not_encrypt_without_a_valid_key(void **state)
+static void does_not_encrypt_without_a_valid_key(void **)
 {
 	const char *const keys[] = {
 		"", "04", "no key", client.public_key, agent.public_key,
 	};
 	char data[] = TEXT;
 
-	(void)state;
 	/* This point is not on the curve. */
 	(void)memset(agent.public_key + 2, '1', sizeof(agent.public_key) - 3);
 	for (size_t i = 0; i < COUNT(keys); i++) {

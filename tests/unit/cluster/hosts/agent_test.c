@@ -9,14 +9,13 @@
 
 #include "cluster/hosts/agent.h"
 
-static void a_long_error_is_whole_or_marked_as_cut(void **state)
+static void a_long_error_is_whole_or_marked_as_cut(void **)
 {
 	const struct config_node node = { .address = "cp1" };
 	const struct fleet_host h = { .node = &node };
 	struct err e = ERR_INIT;
 	char errors[700];
 
-	(void)state;
 	for (int len = 1; len < 600; len++) {
 		(void)snprintf(errors, sizeof(errors), "first%*slast\n", len,
 		               "");

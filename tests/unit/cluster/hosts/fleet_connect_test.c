@@ -115,19 +115,17 @@ static void connect_all(const char *more)
 	config_clear(&c);
 }
 
-static void jump_host_limits_logins_to_eight(void **state)
+static void jump_host_limits_logins_to_eight(void **)
 {
-	(void)state;
 	connect_all("bastion_host: {address: 10.0.0.9, user: me}\n");
 	assert_in_range(max_concurrent(), 2, 8);
 }
 
 /* The user's SSH configuration may name a jump host. */
-static void rejected_login_is_retried(void **state)
+static void rejected_login_is_retried(void **)
 {
 	FILE *f = fopen(tempdir_path("full"), "w");
 
-	(void)state;
 	assert_non_null(f);
 	assert_int_equal(fclose(f), 0);
 	connect_all("");

@@ -16,9 +16,8 @@ static struct err e;
 static struct buf text = BUF_INIT(BUF_MAX_TEXT);
 static struct service_spec s;
 
-static int clear(void **state)
+static int clear(void **)
 {
-	(void)state;
 	buf_close(&text);
 	service_spec_clear(&s);
 	return 0;
@@ -76,13 +75,12 @@ static enum drift_verdict verdict_of(const struct service_spec *stored,
 	return verdict;
 }
 
-static void a_stored_service_matches_its_plan(void **state)
+static void a_stored_service_matches_its_plan(void **)
 {
 	struct service_spec_status status = { .running = true,
 	                                      .enabled = true };
 	struct service_spec stored;
 
-	(void)state;
 	begin_daemon();
 	s.c.low_priority = true;
 	service_spec_print(&s, &text);
@@ -98,11 +96,10 @@ static void a_stored_service_matches_its_plan(void **state)
 	service_spec_clear(&stored);
 }
 
-static void a_truncated_definition_is_rejected(void **state)
+static void a_truncated_definition_is_rejected(void **)
 {
 	struct service_spec stored;
 
-	(void)state;
 	begin_daemon();
 	service_spec_print(&s, &text);
 	text.len /= 2;
@@ -111,14 +108,13 @@ static void a_truncated_definition_is_rejected(void **state)
 	service_spec_clear(&stored);
 }
 
-static void unsupported_settings_and_names_are_refused(void **state)
+static void unsupported_settings_and_names_are_refused(void **)
 {
 	static const char *const names[] = {
 		"", "..", "a/b", "a b", "a\nb", "a%n",
 		"12345678901234567890123456789012",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(names); i++)
 		assert_int_equal(service_spec_check_name(names[i], &e), -1);
 	assert_int_equal(service_spec_check_name("lifeboat-drill.aB3", &e), 0);
@@ -129,11 +125,10 @@ static void unsupported_settings_and_names_are_refused(void **state)
 	assert_string_equal(ERR_TEXT(&e), "balancer cannot run without Docker");
 }
 
-static void paths_are_resolved_through_mounts(void **state)
+static void paths_are_resolved_through_mounts(void **)
 {
 	char path[PATH_MAX];
 
-	(void)state;
 	begin_daemon();
 	assert_int_equal(service_spec_host_path(&s, "/h", "/opt/a/x", path, &e),
 	                 0);
@@ -146,9 +141,8 @@ static void paths_are_resolved_through_mounts(void **state)
 
 /* ---- units ---- */
 
-static void the_daemon_is_confined_and_can_yield(void **state)
+static void the_daemon_is_confined_and_can_yield(void **)
 {
-	(void)state;
 	begin_daemon();
 	assert_int_equal(service_unit_print(&s, &text, &e), 0);
 	expect_line("RootDirectory=" SERVICE_SPEC_DIR "/snapshots/root");
@@ -167,9 +161,8 @@ static void the_daemon_is_confined_and_can_yield(void **state)
 	expect_line("Slice=-.slice\nCPUWeight=10");
 }
 
-static void arguments_stay_text_in_a_unit(void **state)
+static void arguments_stay_text_in_a_unit(void **)
 {
-	(void)state;
 	begin(DESIRED_NETWORK, DESIRED_OWN_IMAGE, "/usr/bin/lifeboat-onhost");
 	strvec_add(&s.c.entrypoint, "host");
 	strvec_add(&s.c.entrypoint, "/bin/sh");
@@ -182,13 +175,12 @@ static void arguments_stay_text_in_a_unit(void **state)
 	assert_null(strstr(text.data, "RootDirectory"));
 }
 
-static void a_path_that_systemd_would_split_is_refused(void **state)
+static void a_path_that_systemd_would_split_is_refused(void **)
 {
 	static const char *const binds[] = {
 		"/a b:/c", "/a:/c\nUser=x", "/%h:/c", "a:/c", "/a", "/a:",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(binds); i++) {
 		begin_daemon();
 		strvec_add(&s.c.binds, "%s", binds[i]);
@@ -198,9 +190,8 @@ static void a_path_that_systemd_would_split_is_refused(void **state)
 	}
 }
 
-static void a_temporary_service_has_no_network_or_restart(void **state)
+static void a_temporary_service_has_no_network_or_restart(void **)
 {
-	(void)state;
 	begin("drill", "etcd:3", "/usr/local/bin/etcd");
 	s.kind = SERVICE_SPEC_TEMPORARY;
 	s.c.host_network = s.c.runs = false;
@@ -213,11 +204,10 @@ static void a_temporary_service_has_no_network_or_restart(void **state)
 	assert_null(strstr(text.data, "[Install]"));
 }
 
-static void the_state_of_a_unit_is_parsed(void **state)
+static void the_state_of_a_unit_is_parsed(void **)
 {
 	struct service_unit_state u;
 
-	(void)state;
 	assert_int_equal(service_unit_parse_state(
 		"MainPID=7\nNRestarts=2\nActiveState=active\n"
 		"UnitFileState=enabled\n", &u, &e), 0);
@@ -236,12 +226,11 @@ static void the_state_of_a_unit_is_parsed(void **state)
 
 /* ---- pods ---- */
 
-static void another_image_runs_as_a_static_pod(void **state)
+static void another_image_runs_as_a_static_pod(void **)
 {
 	struct json *j = NULL;
 	const struct json *c;
 
-	(void)state;
 	begin("nginx-proxy", "tools:1", "nginx-proxy");
 	assert_int_equal(s.kind, SERVICE_SPEC_POD);
 	strvec_add(&s.c.args, "\"$(A)\"");

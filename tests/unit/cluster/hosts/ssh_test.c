@@ -56,7 +56,7 @@ static void read_arguments(struct buf *out)
 			fail_msg("%s", e.text);
 }
 
-static void ready_when_last_socket_exists(void **state)
+static void ready_when_last_socket_exists(void **)
 {
 	static const char *const targets[] = { "/a", "127.0.0.1:1" };
 	const struct ssh_options o = {
@@ -69,7 +69,6 @@ static void ready_when_last_socket_exists(void **state)
 	struct wait w;
 	int rc;
 
-	(void)state;
 	wait_set_factor(3);
 	assert_int_equal(ssh_start(&s, &o, &e), 0);
 	wait_set_factor(1);

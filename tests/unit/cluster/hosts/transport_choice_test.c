@@ -14,11 +14,9 @@ static struct host_probe facts = { .is_root = true };
 int __wrap_host_probe_run(const struct fleet_host *h, struct host_probe *out,
                           struct err *e);
 
-int __wrap_host_probe_run(const struct fleet_host *h, struct host_probe *out,
-                          struct err *e)
+int __wrap_host_probe_run(const struct fleet_host *, struct host_probe *out,
+                          struct err *)
 {
-	(void)h;
-	(void)e;
 	*out = facts;
 	return 0;
 }
@@ -37,11 +35,10 @@ static int open_host(struct err *e)
 	return rc;
 }
 
-static void ssh_refuses_only_a_host_with_services(void **state)
+static void ssh_refuses_only_a_host_with_services(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(open_host(&e), 0);
 	facts.has_services = true;
 	assert_int_equal(open_host(&e), -1);

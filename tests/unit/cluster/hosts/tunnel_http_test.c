@@ -19,12 +19,11 @@
  * the connection after "/bye". */
 static int listener;
 
-static void *serve(void *arg)
+static void *serve(void *)
 {
 	char request[1000];
 	int fd;
 
-	(void)arg;
 	for (int n = 1; (fd = accept(listener, NULL, NULL)) >= 0; n++) {
 		while (read(fd, request, sizeof(request)) > 0) {
 			(void)dprintf(fd, "HTTP/1.1 200 OK\r\nContent-Length: "
@@ -53,7 +52,7 @@ static int connection_of(const struct fleet_host *h,
 	return n;
 }
 
-static void connection_is_reused_when_allowed(void **state)
+static void connection_is_reused_when_allowed(void **)
 {
 	const struct config_node node = { .address = "m1" };
 	struct fleet_host h = { .node = &node };
@@ -64,7 +63,6 @@ static void connection_is_reused_when_allowed(void **state)
 	struct err e = ERR_INIT;
 	pthread_t server;
 
-	(void)state;
 	STR_COPY(h.dir, tempdir);
 	ssh_socket(h.dir, FLEET_KUBELET, to.sun_path);
 	listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -92,11 +90,10 @@ static void connection_is_reused_when_allowed(void **state)
 	(void)close(listener);
 }
 
-static void failed_health_checks_are_listed(void **state)
+static void failed_health_checks_are_listed(void **)
 {
 	char out[300], small[20];
 
-	(void)state;
 	tunnel_http_failed_checks(
 		"[+]ping ok\n[+]log ok\n[-]etcd failed: reason "
 		"withheld\n[+]informer-sync ok\n[-]poststarthook/"

@@ -79,11 +79,10 @@ static void expect_kept(const char *pods, const struct drain_pods_rules *r,
 	json_free(j);
 }
 
-static void pods_are_evicted_or_kept(void **state)
+static void pods_are_evicted_or_kept(void **)
 {
 	struct drain_pods_rules r;
 
-	(void)state;
 	read_rules(&r, "");
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = ERR_INIT;
@@ -106,14 +105,13 @@ static void pods_are_evicted_or_kept(void **state)
 	}
 }
 
-static void rules_come_from_cluster_yml(void **state)
+static void rules_come_from_cluster_yml(void **)
 {
 	static const char all[] = "[" POD("a", "", "") ","
 		POD("b", OWNER("Job"), LOCAL) "," POD("c", OWNER("DaemonSet"),
 		                                      "") "]";
 	struct drain_pods_rules r;
 
-	(void)state;
 	read_rules(&r, "");
 	assert_int_equal(r.grace_s, -1);
 	assert_int_equal(r.timeout_s, 120);
@@ -130,14 +128,13 @@ static void rules_come_from_cluster_yml(void **state)
 	expect_kept(all, &r, "n/c of a DaemonSet (ignore_daemonsets)");
 }
 
-static void long_lists_are_abbreviated(void **state)
+static void long_lists_are_abbreviated(void **)
 {
 	static const char all[] = "[" POD("a", "", "") "," POD("b", "", "") ","
 		POD("c", "", "") "," POD("d", "", "") "," POD("e", "", "") ","
 		POD("f", "", "") "]";
 	struct drain_pods_rules r;
 
-	(void)state;
 	read_rules(&r, "");
 	expect_kept(all, &r, "n/a, n/b, n/c, n/d and 2 more without a "
 	            "controller (force)");

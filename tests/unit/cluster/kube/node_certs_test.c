@@ -13,7 +13,7 @@
 #define NOW INT64_C(1800000000)
 #define DAY INT64_C(86400)
 
-static void expiry_decides_warnings_and_refusals(void **state)
+static void expiry_decides_warnings_and_refusals(void **)
 {
 	static const struct {
 		const char *path;
@@ -38,7 +38,6 @@ static void expiry_decides_warnings_and_refusals(void **state)
 		  "external" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		struct node_certs all = { .count = 1 };
 		struct node_cert *c = all.list;
@@ -61,7 +60,7 @@ static void expiry_decides_warnings_and_refusals(void **state)
 	}
 }
 
-static void only_the_issuer_signs_again(void **state)
+static void only_the_issuer_signs_again(void **)
 {
 	AUTO(cert_pair_clear) struct cert_pair ca = CERT_PAIR_INIT;
 	AUTO(cert_pair_clear) struct cert_pair other = CERT_PAIR_INIT;
@@ -74,7 +73,6 @@ static void only_the_issuer_signs_again(void **state)
 	struct err e = ERR_INIT;
 	struct cert_info is;
 
-	(void)state;
 	assert_int_equal(cert_issue(&s, NULL, &ca, &e), 0);
 	assert_int_equal(cert_issue(&s, NULL, &other, &e), 0);
 	s.name = "system:node:w1";

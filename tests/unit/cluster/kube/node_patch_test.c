@@ -14,19 +14,17 @@
 
 static char path[64];
 
-static int set_up(void **state)
+static int set_up(void **)
 {
 	int fd;
 
-	(void)state;
 	tempname(path, sizeof(path), "node_patch");
 	fd = mkstemp(path);
 	return fd < 0 ? -1 : close(fd);
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	return unlink(path);
 }
 
@@ -69,9 +67,8 @@ static void expect(const char *own, const char *is, const char *want)
 #define TAINT(key) "{\"key\":\"" key "\",\"value\":\"yes\"," \
 	"\"effect\":\"NoSchedule\"}"
 
-static void missing_entries_are_added(void **state)
+static void missing_entries_are_added(void **)
 {
-	(void)state;
 	expect("", "{}", PATCH(ROLE, ADDRESSES, ""));
 	expect("", NODE("", "", ""), "");
 	expect("  labels: {disk: fast, zone: a}\n"
@@ -83,7 +80,7 @@ static void missing_entries_are_added(void **state)
 	             TAINT("other") "," TAINT("gpu")));
 }
 
-static void dropped_entries_are_removed(void **state)
+static void dropped_entries_are_removed(void **)
 {
 	static const char before[] = NODE(
 		",\"disk\":\"fast\",\"zone\":\"a\",\"mine\":\"1\"",
@@ -91,7 +88,6 @@ static void dropped_entries_are_removed(void **state)
 		"\"lifeboat.taints\":\"gpu:NoSchedule\"",
 		TAINT("gpu") "," TAINT("mine"));
 
-	(void)state;
 	expect("  labels: {disk: fast, zone: a}\n"
 	       "  taints: [{key: gpu, value: yes, effect: NoSchedule}]\n",
 	       before, "");
@@ -103,13 +99,12 @@ static void dropped_entries_are_removed(void **state)
 	             "\"lifeboat.taints\":null", TAINT("mine")));
 }
 
-static void a_taint_gets_its_new_value(void **state)
+static void a_taint_gets_its_new_value(void **)
 {
 	static const char before[] = NODE(
 		"", ",\"lifeboat.taints\":\"gpu:NoSchedule\"",
 		"{\"key\":\"gpu\",\"value\":\"no\",\"effect\":\"NoSchedule\"}");
 
-	(void)state;
 	expect("  taints: [{key: gpu, value: yes, effect: NoSchedule}]\n",
 	       before, PATCH("", "", TAINT("gpu")));
 	expect("  taints: [{key: gpu, effect: NoSchedule}]\n", before, "");

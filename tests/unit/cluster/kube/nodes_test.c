@@ -19,19 +19,17 @@
 
 static char path[64];
 
-static int set_up(void **state)
+static int set_up(void **)
 {
 	int fd;
 
-	(void)state;
 	tempname(path, sizeof(path), "nodes");
 	fd = mkstemp(path);
 	return fd < 0 ? -1 : close(fd);
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	return unlink(path);
 }
 
@@ -69,9 +67,8 @@ static void expect(const char *cloud, const char *items, const char *m1,
 	config_clear(&c);
 }
 
-static void nodes_match_by_name(void **state)
+static void nodes_match_by_name(void **)
 {
-	(void)state;
 	expect("", NODE("m2", "10.0.0.2") "," NODE("m1", "10.0.0.9"), "m1",
 	       "m2");
 	/* A renamed node is a different node. */
@@ -79,9 +76,8 @@ static void nodes_match_by_name(void **state)
 }
 
 /* Otherwise `up` would remove all of them. */
-static void cloud_nodes_match_by_address(void **state)
+static void cloud_nodes_match_by_address(void **)
 {
-	(void)state;
 	expect("name: aws", NODE("ip-2", "10.0.0.2") "," NODE("x", "10.0.0.3")
 	       "," NODE("ip-1", "10.0.0.1"), "ip-1", "ip-2");
 	expect("name: aws", NODE("ip-1", "10.0.0.1") "," NODE("m1", "10.0.0.1"),
@@ -89,7 +85,7 @@ static void cloud_nodes_match_by_address(void **state)
 }
 
 /* Kubelets report every pressure condition, whether true or false. */
-static void disk_pressure_is_detected(void **state)
+static void disk_pressure_is_detected(void **)
 {
 	static const char text[] = "{\"items\":[{\"status\":{\"conditions\":["
 		"{\"type\":\"MemoryPressure\",\"status\":\"False\"},"
@@ -101,7 +97,6 @@ static void disk_pressure_is_detected(void **state)
 	struct json *answer = NULL;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(yaml_parse(&c.file, "cluster.yml", "{}", 2, &e), 0);
 	assert_int_equal(json_parse(&answer, text, strlen(text), sizeof(text),
 	                            &e), 0);

@@ -34,9 +34,8 @@ static void expect(const char *dns, int canal, const char *want)
 	strvec_clear(&all);
 }
 
-static void unready_workloads_are_listed(void **state)
+static void unready_workloads_are_listed(void **)
 {
-	(void)state;
 	expect("\"readyReplicas\": 2", 3, "");
 	expect("\"readyReplicas\": 1", 3, "Thing coredns in kube-system: 1 of "
 	       "2 pods are ready");

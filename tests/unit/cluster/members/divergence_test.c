@@ -30,11 +30,10 @@ static void expect(const struct divergence_one of[3], enum divergence_data a,
 	assert_int_equal(of[2].data, c);
 }
 
-static void majority_hash_wins(void **state)
+static void majority_hash_wins(void **)
 {
 	struct divergence_one of[3];
 
-	(void)state;
 	three(of);
 	assert_true(divergence_compare_hashes(of, 3, 500));
 	expect(of, DIVERGENCE_SAME, DIVERGENCE_SAME, DIVERGENCE_SAME);
@@ -43,11 +42,10 @@ static void majority_hash_wins(void **state)
 	expect(of, DIVERGENCE_DIFFERENT, DIVERGENCE_SAME, DIVERGENCE_SAME);
 }
 
-static void leader_breaks_a_tie(void **state)
+static void leader_breaks_a_tie(void **)
 {
 	struct divergence_one of[3];
 
-	(void)state;
 	three(of);
 	of[1].hash.hash = 8;
 	of[2].answers = false;
@@ -55,11 +53,10 @@ static void leader_breaks_a_tie(void **state)
 	expect(of, DIVERGENCE_SAME, DIVERGENCE_DIFFERENT, DIVERGENCE_UNKNOWN);
 }
 
-static void other_revisions_are_inconclusive(void **state)
+static void other_revisions_are_inconclusive(void **)
 {
 	struct divergence_one of[3];
 
-	(void)state;
 	three(of);
 	of[1].hash = (struct etcd_maintenance_hash){ .revision = 501,
 	                                             .hash = 8 };
@@ -71,11 +68,10 @@ static void other_revisions_are_inconclusive(void **state)
 }
 
 /* Members with large databases are not asked for a hash. */
-static void compaction_hashes_show_divergence(void **state)
+static void compaction_hashes_show_divergence(void **)
 {
 	struct divergence_one of[3];
 
-	(void)state;
 	three(of);
 	for (size_t i = 0; i < 3; i++) {
 		of[i].kept[0] = (struct etcd_compaction){ 400, 300, 7 };
@@ -99,11 +95,10 @@ static void compaction_hashes_show_divergence(void **state)
 }
 
 /* The member started with an empty directory and applied all later entries. */
-static void lost_revisions_are_divergence(void **state)
+static void lost_revisions_are_divergence(void **)
 {
 	struct divergence_one of[3];
 
-	(void)state;
 	three(of);
 	of[1].hash.revision = 0;
 	of[1].is.revision = 34;
@@ -112,11 +107,10 @@ static void lost_revisions_are_divergence(void **state)
 	expect(of, DIVERGENCE_SAME, DIVERGENCE_DIFFERENT, DIVERGENCE_SAME);
 }
 
-static void lag_is_not_divergence(void **state)
+static void lag_is_not_divergence(void **)
 {
 	struct divergence_one of[3];
 
-	(void)state;
 	three(of);
 	of[1].hash.revision = 0;
 	of[1].is.revision = 34;
@@ -128,11 +122,10 @@ static void lag_is_not_divergence(void **state)
 	expect(of, DIVERGENCE_SAME, DIVERGENCE_UNKNOWN, DIVERGENCE_SAME);
 }
 
-static void old_member_is_foreign(void **state)
+static void old_member_is_foreign(void **)
 {
 	struct divergence_one of[3];
 
-	(void)state;
 	three(of);
 	of[2].is.cluster_id = 5;
 	of[2].is.leader_id = 0;
@@ -143,11 +136,10 @@ static void old_member_is_foreign(void **state)
 }
 
 /* The member lost its data and had only itself in --initial-cluster. */
-static void a_member_that_leads_its_own_cluster_is_foreign(void **state)
+static void a_member_that_leads_its_own_cluster_is_foreign(void **)
 {
 	struct divergence_one of[3];
 
-	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		three(of);
 		of[i].is.cluster_id = 5;
@@ -163,11 +155,10 @@ static void a_member_that_leads_its_own_cluster_is_foreign(void **state)
 
 /* Two old members come back after a restore on the third, and elect a leader.
  */
-static void the_restored_cluster_is_the_live_one(void **state)
+static void the_restored_cluster_is_the_live_one(void **)
 {
 	struct divergence_one of[3];
 
-	(void)state;
 	three(of);
 	of[2].is.cluster_id = 5;
 	of[2].is.leader_id = 99;
@@ -176,11 +167,10 @@ static void the_restored_cluster_is_the_live_one(void **state)
 	expect(of, DIVERGENCE_FOREIGN, DIVERGENCE_FOREIGN, DIVERGENCE_UNKNOWN);
 }
 
-static void a_survivor_does_not_join_an_empty_cluster(void **state)
+static void a_survivor_does_not_join_an_empty_cluster(void **)
 {
 	struct divergence_one of[3];
 
-	(void)state;
 	three(of);
 	assert_int_equal(divergence_find_ahead(of, 3), 3);
 	of[0].is.cluster_id = 5;
@@ -190,11 +180,10 @@ static void a_survivor_does_not_join_an_empty_cluster(void **state)
 	assert_int_equal(divergence_find_ahead(of, 3), 1);
 }
 
-static void two_leaders_of_one_cluster_id_are_noticed(void **state)
+static void two_leaders_of_one_cluster_id_are_noticed(void **)
 {
 	struct divergence_one of[3];
 
-	(void)state;
 	three(of);
 	assert_false(divergence_have_two_leaders(of, 3, 1));
 	of[0].is.leader_id = 99;
@@ -203,11 +192,10 @@ static void two_leaders_of_one_cluster_id_are_noticed(void **state)
 }
 
 /* The hashes are of revision 480, which all three have in common. */
-static void equal_hashes_do_not_hide_lost_revisions(void **state)
+static void equal_hashes_do_not_hide_lost_revisions(void **)
 {
 	struct divergence_one of[3];
 
-	(void)state;
 	three(of);
 	of[0].is.revision = of[0].had.revision = 480;
 	assert_true(divergence_compare_hashes(of, 3, 480));

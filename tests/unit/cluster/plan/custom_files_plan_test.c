@@ -110,10 +110,9 @@ static void scan(void)
 	strvec_clear(&r.words);
 }
 
-static int read_local(void *arg, const char *target, struct buf *out,
+static int read_local(void *, const char *target, struct buf *out,
                       struct err *why)
 {
-	(void)arg;
 	return file_read(target, out, why);
 }
 
@@ -121,7 +120,7 @@ static int read_local(void *arg, const char *target, struct buf *out,
  * differences. */
 static void collect(size_t node)
 {
-	struct state_fileset saved = STATE_FILESET_INIT, sets[NODES] = { 0 };
+	struct state_fileset saved = STATE_FILESET_INIT, sets[NODES] = {};
 	const struct config_node *n = &c.nodes[node];
 
 	scan();
@@ -169,9 +168,8 @@ static int problems(void)
 		s.files.count > 0 ? s.files.list : &none, &found, &lines, &e);
 }
 
-static void files_that_flags_name_are_followed(void **state)
+static void files_that_flags_name_are_followed(void **)
 {
-	(void)state;
 	configure(ADOPTED, "audit_log: {enabled: false}, extra_args: {"
 	          "admission-control-config-file: /conf/admit.yaml, "
 	          "audit-log-path: /conf/audit.log, "
@@ -203,9 +201,8 @@ static void files_that_flags_name_are_followed(void **state)
 	expect(WORKER, "");
 }
 
-static void static_pods_come_with_their_configuration(void **state)
+static void static_pods_come_with_their_configuration(void **)
 {
-	(void)state;
 	configure(ADOPTED, "");
 	put(PODS "etcd.yaml", "metadata: {name: etcd}");
 	put(PODS "etcd.yaml.bak", "metadata: {name: etcd}");
@@ -237,9 +234,8 @@ static void static_pods_come_with_their_configuration(void **state)
 	expect(M1, "");
 }
 
-static void the_state_follows_the_host(void **state)
+static void the_state_follows_the_host(void **)
 {
-	(void)state;
 	configure(ADOPTED, ENCRYPTED);
 	put(KEYS, "one");
 	collect(M1);
@@ -261,9 +257,8 @@ static void the_state_follows_the_host(void **state)
 	assert_int_equal(problems(), 0);
 }
 
-static void a_missing_encryption_configuration_is_an_error(void **state)
+static void a_missing_encryption_configuration_is_an_error(void **)
 {
-	(void)state;
 	configure(ADOPTED, ENCRYPTED);
 	assert_int_equal(problems(), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
@@ -278,11 +273,10 @@ static void a_missing_encryption_configuration_is_an_error(void **state)
 	assert_non_null(strstr(lines.list[0], "--token-auth-file"));
 }
 
-static void a_file_that_changes_while_it_is_read_is_refused(void **state)
+static void a_file_that_changes_while_it_is_read_is_refused(void **)
 {
 	struct state_fileset none = STATE_FILESET_INIT, out = none;
 
-	(void)state;
 	configure(ADOPTED, ENCRYPTED);
 	put(KEYS, "one");
 	scan();
@@ -293,9 +287,8 @@ static void a_file_that_changes_while_it_is_read_is_refused(void **state)
 	assert_int_equal(e.kind, ERR_BUSY);
 }
 
-static void new_hosts_get_the_newest_keys_and_their_own_pods(void **state)
+static void new_hosts_get_the_newest_keys_and_their_own_pods(void **)
 {
-	(void)state;
 	configure(ADOPTED, ENCRYPTED);
 	put(KEYS, "old");
 	put(PODS "vip", "m1");
@@ -315,14 +308,13 @@ static void new_hosts_get_the_newest_keys_and_their_own_pods(void **state)
 	expect(M2, KEYS "=new " PODS "single=m2 " PODS "vip=m2 ");
 }
 
-static void a_snapshot_with_a_retired_key_is_detected(void **state)
+static void a_snapshot_with_a_retired_key_is_detected(void **)
 {
 #define WITH(keys) "resources: [providers: [aescbc: {keys: [" keys "]}]]"
 #define OLD "{name: key1, secret: MDEyMzQ1Njc4OWFiY2RlZg==}"
 #define NEW "{name: key1, secret: ZmVkY2JhOTg3NjU0MzIxMA==}"
 	struct state snapshot;
 
-	(void)state;
 	configure(ADOPTED, ENCRYPTED);
 	put(KEYS, WITH(OLD));
 	collect(M1);
@@ -353,11 +345,10 @@ static int reread_with(const char *from, const char *to)
 	return rc;
 }
 
-static void the_state_file_keeps_them_and_detects_damage(void **state)
+static void the_state_file_keeps_them_and_detects_damage(void **)
 {
 	struct pki_changes made = PKI_CHANGES_INIT;
 
-	(void)state;
 	configure(ADOPTED, ENCRYPTED);
 	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, 1800000000, true,
 	                            &made, &e), 0);
@@ -390,11 +381,10 @@ static bool generates(const char *path)
 	return yes;
 }
 
-static void an_adopted_audit_policy_is_not_replaced(void **state)
+static void an_adopted_audit_policy_is_not_replaced(void **)
 {
 #define POLICY "/etc/kubernetes/audit-policy.yaml"
 #define FLAG "extra_args: {audit-policy-file: " POLICY "}"
-	(void)state;
 	configure(ADOPTED, "audit_log: {enabled: false}, " FLAG);
 	assert_false(generates(POLICY));
 	put(POLICY, "mine");
@@ -404,12 +394,11 @@ static void an_adopted_audit_policy_is_not_replaced(void **state)
 	assert_true(generates(POLICY));
 }
 
-static void an_rke_cluster_is_scanned_only_if_flags_name_files(void **state)
+static void an_rke_cluster_is_scanned_only_if_flags_name_files(void **)
 {
 #define RKE "kubernetes_version: v1.30.3-rancher1-1\nprefix_path: /opt\n"
 	struct custom_files_plan_request r = CUSTOM_FILES_PLAN_REQUEST_INIT;
 
-	(void)state;
 	configure(RKE, "secrets_encryption_config: {enabled: true}");
 	assert_int_equal(custom_files_plan_request(&c, &k, M1, &r, &e), 0);
 	assert_int_equal(r.words.count, 0);

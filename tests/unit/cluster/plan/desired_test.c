@@ -19,19 +19,17 @@
 
 static char path[64];
 
-static int set_up(void **state)
+static int set_up(void **)
 {
 	int fd;
 
-	(void)state;
 	tempname(path, sizeof(path), "desired");
 	fd = mkstemp(path);
 	return fd < 0 ? -1 : close(fd);
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	return unlink(path);
 }
 
@@ -72,7 +70,7 @@ static bool has(const char *container, const char *word,
 
 static const struct config_host usual;
 
-static void host_settings_are_preserved(void **state)
+static void host_settings_are_preserved(void **)
 {
 	const struct config_host h = {
 		.docker_root = "/data/docker", .arm64 = true, .admission = true,
@@ -87,7 +85,6 @@ static void host_settings_are_preserved(void **state)
 		  "kubernetes_version: v1.21.14-rancher1-1\n" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_true(has(t[i].container, t[i].word, &h, t[i].more));
 		assert_false(has(t[i].container, t[i].word, &usual,
@@ -101,18 +98,17 @@ static void host_settings_are_preserved(void **state)
 	assert_false(has("etcd", "ETCD_UNSUPPORTED_ARCH=arm64", &h, ""));
 }
 
-static void docker_info_gives_host_facts(void **state)
+static void docker_info_gives_host_facts(void **)
 {
 	struct config_host h = { .admission = true };
 
-	(void)state;
 	host_facts_by_docker(&h, "/data/docker", "", "aarch64");
 	assert_string_equal(h.docker_root, "/data/docker");
 	assert_true(h.arm64 && h.admission);
 }
 
 /* This matches RKE. */
-static void cloud_providers_can_name_nodes(void **state)
+static void cloud_providers_can_name_nodes(void **)
 {
 	static const struct {
 		const char *cloud;
@@ -128,7 +124,6 @@ static void cloud_providers_can_name_nodes(void **state)
 	};
 	char more[120];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		(void)snprintf(more, sizeof(more), "cloud_provider: {%s}\n",
 		               t[i].cloud);
@@ -139,11 +134,10 @@ static void cloud_providers_can_name_nodes(void **state)
 	}
 }
 
-static void pods_get_addresses_of_both_families(void **state)
+static void pods_get_addresses_of_both_families(void **)
 {
 	static const char both[] = "RKE_KUBELET_CRIDOCKERD_DUALSTACK=true";
 
-	(void)state;
 	assert_false(has("kubelet", both, &usual, ""));
 	assert_true(has("kubelet", both, &usual, "services: {kube-controller: "
 	                "{cluster_cidr: '10.42.0.0/16,fd01::/64'}}\n"));
@@ -151,9 +145,8 @@ static void pods_get_addresses_of_both_families(void **state)
 	                 "{cluster_cidr: '10.42.0.0/16,10.44.0.0/16'}}\n"));
 }
 
-static void new_api_servers_lack_cloud_flags(void **state)
+static void new_api_servers_lack_cloud_flags(void **)
 {
-	(void)state;
 	assert_true(has("kube-apiserver", "--cloud-provider=", &usual,
 	                "kubernetes_version: v1.32.6\n"));
 	assert_false(has("kube-apiserver", "--cloud-provider=", &usual,

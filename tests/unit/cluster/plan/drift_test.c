@@ -78,25 +78,23 @@ static void expect(struct desired *d, struct observed *r, const char *text)
 	observed_clear(r);
 }
 
-static void order_and_syntax_are_ignored(void **state)
+static void order_and_syntax_are_ignored(void **)
 {
 	struct desired d = { .count = 0 };
 	struct observed r = OBSERVED_INIT;
 
-	(void)state;
 	(void)want(&d, "kubelet", "run --a=1 --b=2 --c --d=x --d=y", "A=1");
 	have(&r, "kubelet", "running", "run --c=true --d=x --b 2 --d=y --a=1",
 	     "PATH=/bin A=0 A=1 RKE_AUDITLOG_CONFIG_CHECKSUM=1");
 	expect(&d, &r, "kubelet same\n");
 }
 
-static void each_difference_is_named(void **state)
+static void each_difference_is_named(void **)
 {
 	struct desired d = { .count = 0 };
 	struct observed r = OBSERVED_INIT;
 	struct desired_container *c;
 
-	(void)state;
 	(void)want(&d, "kubelet", "--event-qps=5 --list=a,b,d --order=b,a "
 	           "--new=1 --cloud=", "CP_HOSTS=1.1.1.1 B=2");
 	have(&r, "kubelet", "running", "--event-qps=0 --list=a,b,c "
@@ -132,12 +130,11 @@ static void each_difference_is_named(void **state)
 	       "exited\n");
 }
 
-static void another_program_has_other_flags(void **state)
+static void another_program_has_other_flags(void **)
 {
 	struct desired d = { .count = 0 };
 	struct observed r = OBSERVED_INIT;
 
-	(void)state;
 	(void)want(&d, "etcd-rolling-snapshots", "snapshotd run --b=1", "");
 	have(&r, "etcd-rolling-snapshots", "running", "/opt/rke-etcd-backup "
 	     "save --cacert /ca.pem --s3-secretKey hidden", "");
@@ -145,7 +142,7 @@ static void another_program_has_other_flags(void **state)
 	       "/opt/rke-etcd-backup save becomes snapshotd run\n");
 }
 
-static void bootstrap_flags_are_ignored(void **state)
+static void bootstrap_flags_are_ignored(void **)
 {
 	static const char was[] = "etcd --initial-cluster=a=1 "
 		"--initial-cluster-state=existing --initial-cluster-token=x "
@@ -153,7 +150,6 @@ static void bootstrap_flags_are_ignored(void **state)
 	struct desired d = { .count = 0 };
 	struct observed r = OBSERVED_INIT;
 
-	(void)state;
 	(void)want(&d, "etcd", "etcd --initial-cluster=a=1,b=2 "
 	           "--initial-cluster-state=new "
 	           "--initial-advertise-peer-urls=https://2:2380", "");
@@ -169,12 +165,11 @@ static void bootstrap_flags_are_ignored(void **state)
 	       "becomes https://2:2380\n");
 }
 
-static void only_rke_leftovers_are_listed(void **state)
+static void only_rke_leftovers_are_listed(void **)
 {
 	struct desired d = { .count = 0 };
 	struct observed r = OBSERVED_INIT;
 
-	(void)state;
 	(void)want(&d, "kubelet", "", "");
 	(void)want(&d, "kube-proxy", "", "");
 	want(&d, "service-sidekick", "", "")->runs = false;
@@ -197,7 +192,7 @@ static void only_rke_leftovers_are_listed(void **state)
 	       "progress\n");
 }
 
-static void secrets_are_redacted(void **state)
+static void secrets_are_redacted(void **)
 {
 	static const struct { const char *text, *shown; } t[] = {
 		{ "HTTPS_PROXY=http://u:pw@p", "HTTPS_PROXY" },
@@ -215,7 +210,6 @@ static void secrets_are_redacted(void **state)
 	struct desired d = { .count = 0 };
 	struct observed r = OBSERVED_INIT;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++)
 		assert_int_equal(redact_shown(t[i].text),
 		                 strlen(t[i].shown));

@@ -30,7 +30,7 @@ static int read_it(struct etcd_paths *out, const char *const *args,
 	return rc;
 }
 
-static void reads_rke_defaults(void **state)
+static void reads_rke_defaults(void **)
 {
 	const char *args[] = {
 		"/usr/local/bin/etcd", "--name=etcd-m1",
@@ -45,7 +45,6 @@ static void reads_rke_defaults(void **state)
 	struct etcd_paths m;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(read_it(&m, args, env, binds, &e), 0);
 	assert_string_equal(m.name, "etcd-m1");
 	assert_string_equal(m.peer_urls, "https://10.0.0.1:2380");
@@ -55,7 +54,7 @@ static void reads_rke_defaults(void **state)
 
 /* The last flag wins, flags override variables, and the deepest bind is
  * used. */
-static void reads_user_overrides(void **state)
+static void reads_user_overrides(void **)
 {
 	const char *args[] = {
 		"etcd", "-name", "a", "--data-dir=/data/one",
@@ -71,7 +70,6 @@ static void reads_user_overrides(void **state)
 	struct etcd_paths m;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(read_it(&m, args, env, binds, &e), 0);
 	assert_string_equal(m.name, "a");
 	assert_string_equal(m.peer_urls, "https://a:2380");
@@ -79,7 +77,7 @@ static void reads_user_overrides(void **state)
 	assert_string_equal(m.wal, "/disk/wal/x");
 }
 
-static void refuses_data_in_the_container(void **state)
+static void refuses_data_in_the_container(void **)
 {
 	const char *args[] = {
 		"--name=a", "--data-dir=/database",
@@ -89,7 +87,6 @@ static void refuses_data_in_the_container(void **state)
 	struct etcd_paths m;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(read_it(&m, args, env, binds, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	assert_int_equal(read_it(&m, args + 1, env, binds, &e), -1);

@@ -23,19 +23,17 @@
 static char path[64];
 static struct config c = CONFIG_INIT;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
 	int fd;
 
-	(void)state;
 	tempname(path, sizeof(path), "kube");
 	fd = mkstemp(path);
 	return fd < 0 ? -1 : close(fd);
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	config_clear(&c);
 	return unlink(path);
 }
@@ -81,13 +79,12 @@ static void expect_flag(const struct k8s_release *k, const char *component,
 	strvec_clear(&flags);
 }
 
-static void every_version_has_flags(void **state)
+static void every_version_has_flags(void **)
 {
 	FILE *f = fopen("share/kubernetes/images.tsv", "r");
 	char line[2000], more[100];
 	size_t rows = 0;
 
-	(void)state;
 	assert_non_null(f);
 	assert_non_null(fgets(line, sizeof(line), f));  /* the header */
 	while (fgets(line, sizeof(line), f) != NULL) {
@@ -108,13 +105,12 @@ static void every_version_has_flags(void **state)
 }
 
 /* Without its flags, an API server would accept any client. */
-static void a_version_without_flags_is_refused(void **state)
+static void a_version_without_flags_is_refused(void **)
 {
 	static const char text[] = "{\"v1.32\": {}, \"v1.33.2-a\": {}}";
 	struct json *options = NULL;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(json_parse(&options, text, strlen(text), BUF_MAX_TEXT,
 	                            &e), 0);
 	assert_int_equal(k8s_release_check_tables("columns\nv1.32.1-a\te\n",
@@ -147,14 +143,13 @@ static void last_version(const char *word, char out[64])
 	assert_int_equal(fclose(f), 0);
 }
 
-static void unknown_versions_get_newest_flags(void **state)
+static void unknown_versions_get_newest_flags(void **)
 {
 	char newest[64], doubt[200];
 	struct k8s_release k =
 		open_with("kubernetes_version: v1.99.0-rancher1-1\n");
 	struct err e = ERR_INIT;
 
-	(void)state;
 	expect_flag(&k, "kube-apiserver", "anonymous-auth", "false");
 	last_version("", newest);
 	(void)snprintf(doubt, sizeof(doubt), "Kubernetes v1.99.0-rancher1-1 is "
@@ -199,12 +194,11 @@ static void take(struct k8s_release *k, const char *version, const char *last)
 	observed_clear(&runs);
 }
 
-static void running_version_is_the_default(void **state)
+static void running_version_is_the_default(void **)
 {
 	struct k8s_release k = open_with("");
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_true(k8s_release_is_unknown(&k));
 	/* A new cluster gets the newest. */
 	assert_int_equal(k8s_release_check(&k, &e), 0);
@@ -245,12 +239,11 @@ static void running_version_is_the_default(void **state)
 	k8s_release_close(&k);
 }
 
-static void running_version_beats_unknown_one(void **state)
+static void running_version_beats_unknown_one(void **)
 {
 	struct k8s_release k = open_with("kubernetes_version: v1.99.0\n");
 	struct err e = ERR_INIT;
 
-	(void)state;
 	take(&k, "1.30.3-rancher1", "");
 	assert_string_equal(k.version.text, "v1.30.3-rancher1");
 	expect_doubt(&k, "Kubernetes v1.99.0 is not a known version: using the "
@@ -273,13 +266,12 @@ static void running_version_beats_unknown_one(void **state)
 	k8s_release_close(&k);
 }
 
-static void an_invalid_version_is_reported(void **state)
+static void an_invalid_version_is_reported(void **)
 {
 	struct k8s_release k = open_with("kubernetes_version: latest\n");
 	struct err e = ERR_INIT;
 	char newest[64], doubt[200];
 
-	(void)state;
 	last_version("\trancher/hyperkube:", newest);
 	(void)snprintf(doubt, sizeof(doubt), "Kubernetes latest is not a known "
 	               "version: assuming %s",
@@ -289,14 +281,13 @@ static void an_invalid_version_is_reported(void **state)
 	k8s_release_close(&k);
 }
 
-static void images_come_from_the_users_registry(void **state)
+static void images_come_from_the_users_registry(void **)
 {
 	struct k8s_release k =
 		open_with("kubernetes_version: v1.13.1-rancher1-1\n"
 	                  "private_registries: [{url: 'r:5000', "
 	                  "is_default: true}]\n");
 
-	(void)state;
 	assert_string_equal(k.images[K8S_RELEASE_ETCD],
 	                    "r:5000/rancher/coreos-etcd:v3.2.24");
 	assert_string_equal(k.images[K8S_RELEASE_COREDNS], "");
@@ -311,9 +302,8 @@ static void expect_coredns(const char *yaml, const char *image)
 	k8s_release_close(&k);
 }
 
-static void new_versions_get_the_coredns_of_kubeadm(void **state)
+static void new_versions_get_the_coredns_of_kubeadm(void **)
 {
-	(void)state;
 	expect_coredns("kubernetes_version: v1.34.3\n",
 	               "registry.k8s.io/coredns/coredns:v1.12.1");
 	expect_coredns("kubernetes_version: v1.33.4\n"
@@ -326,7 +316,7 @@ static void new_versions_get_the_coredns_of_kubeadm(void **state)
 	               "rancher/mirrored-coredns-coredns:1.11.3");
 }
 
-static void system_images_take_precedence(void **state)
+static void system_images_take_precedence(void **)
 {
 	struct k8s_release k =
 		open_with("kubernetes_version: v1.32.4-rancher1-1\n"
@@ -343,13 +333,12 @@ static void system_images_take_precedence(void **state)
 		[K8S_RELEASE_FLANNEL_CNI] = "n",
 	};
 
-	(void)state;
 	for (int i = 0; i < K8S_RELEASE_IMAGES; i++)
 		assert_string_equal(k.images[i], want[i]);
 	k8s_release_close(&k);
 }
 
-static void image_tag_gives_the_version(void **state)
+static void image_tag_gives_the_version(void **)
 {
 	static const struct {
 		const char *image, *version;
@@ -360,7 +349,6 @@ static void image_tag_gives_the_version(void **state)
 		{ "kube:latest", "" }, { "", "" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		struct version v = { .text = "" };
 
@@ -370,7 +358,7 @@ static void image_tag_gives_the_version(void **state)
 	}
 }
 
-static void new_versions_get_kubeadm_and_its_etcd(void **state)
+static void new_versions_get_kubeadm_and_its_etcd(void **)
 {
 	static const char *const cases[][2] = {
 		{ "v1.34.3", "rancher/mirrored-coreos-etcd:v3.5.16" },
@@ -382,7 +370,6 @@ static void new_versions_get_kubeadm_and_its_etcd(void **state)
 	struct k8s_release k;
 	char text[100];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		(void)snprintf(text, sizeof(text), "kubernetes_version: %s\n",
 		               cases[i][0]);

@@ -23,11 +23,10 @@ static struct desired d;
 static struct buf out;
 static struct err e;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
 	int fd;
 
-	(void)state;
 	c = (struct config)CONFIG_INIT;
 	notes = (struct diag)DIAG_INIT;
 	k = (struct k8s_release)K8S_RELEASE_INIT;
@@ -39,9 +38,8 @@ static int set_up(void **state)
 	return fd < 0 ? -1 : close(fd);
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	buf_close(&out);
 	desired_clear(&d);
 	k8s_release_close(&k);
@@ -77,11 +75,10 @@ static struct kubeadm_config plan(const char *version, const char *more)
 #define TWICE "services:\n  kube-api:\n    extra_args_array: " \
 	"{service-account-issuer: [first, second]}\n"
 
-static void repeated_flags_become_a_list(void **state)
+static void repeated_flags_become_a_list(void **)
 {
 	struct kubeadm_config t = plan("v1.34.3", TWICE);
 
-	(void)state;
 	assert_int_equal(kubeadm_config_print(&t, &out, &e), 0);
 	SAYS("kubeadm.k8s.io/v1beta4");
 	SAYS("value: first\n");
@@ -91,19 +88,18 @@ static void repeated_flags_become_a_list(void **state)
 	assert_int_equal(out.len, 0);
 }
 
-static void a_repeated_flag_keeps_kubeadms_value(void **state)
+static void a_repeated_flag_keeps_kubeadms_value(void **)
 {
 	struct kubeadm_config t = plan("v1.34.3",
 		"services:\n  kube-api:\n    extra_args_array: "
 		"{service-account-key-file: [/old.pub]}\n");
 
-	(void)state;
 	assert_int_equal(kubeadm_config_print(&t, &out, &e), 0);
 	SAYS("/old.pub");
 	SAYS("/etc/kubernetes/pki/sa.pub");
 }
 
-static void kubelet_flags_of_a_node_override_shared_ones(void **state)
+static void kubelet_flags_of_a_node_override_shared_ones(void **)
 {
 	struct kubeadm_config t = plan("v1.34.3",
 		"- {address: 10.0.0.2, user: u, role: [worker], services: "
@@ -112,7 +108,6 @@ static void kubelet_flags_of_a_node_override_shared_ones(void **state)
 		"container-runtime-endpoint: 'unix:///own.sock'}}}}\n");
 	struct reservations_limit all[RESERVATIONS_LIMITS];
 
-	(void)state;
 	desired_clear(&d);
 	assert_int_equal(desired_node(&c, &k, 1, &d, &e), 0);
 	assert_true(strvec_has(&desired_find(&d, "kubelet")->entrypoint,
@@ -124,11 +119,10 @@ static void kubelet_flags_of_a_node_override_shared_ones(void **state)
 	assert_int_equal(reservations_limits_on(&c, c.nodes, all), 0);
 }
 
-static void repeated_flags_become_a_patch(void **state)
+static void repeated_flags_become_a_patch(void **)
 {
 	struct kubeadm_config t = plan("v1.30.3", TWICE);
 
-	(void)state;
 	assert_int_equal(kubeadm_config_print(&t, &out, &e), 0);
 	SAYS("kubeadm.k8s.io/v1beta3");
 	assert_null(strstr(out.data, "second"));
@@ -136,11 +130,10 @@ static void repeated_flags_become_a_patch(void **state)
 	SAYS("\"--service-account-issuer=second\"");
 }
 
-static void shared_config_has_no_node_flags(void **state)
+static void shared_config_has_no_node_flags(void **)
 {
 	struct kubeadm_config t = plan("v1.34.3", "");
 
-	(void)state;
 	assert_int_equal(kubeadm_config_print(&t, &out, &e), 0);
 	SAYS("name: initial-advertise-peer-urls");
 	buf_close(&out);
@@ -151,7 +144,7 @@ static void shared_config_has_no_node_flags(void **state)
 	assert_null(strstr(out.data, "listen-client-urls"));
 }
 
-static void flags_of_the_proxy_become_keys(void **state)
+static void flags_of_the_proxy_become_keys(void **)
 {
 	struct kubeadm_config t = plan("v1.34.3",
 		"services:\n  kubeproxy:\n    extra_args: {proxy-mode: ipvs, "
@@ -160,7 +153,6 @@ static void flags_of_the_proxy_become_keys(void **state)
 		"nodeport-addresses: '10.0.0.0/8,10.1.0.0/16'}\n"
 		"kubeadm: {proxy_config: {conntrack: {maxPerCore: 0}}}\n");
 
-	(void)state;
 	assert_int_equal(kubeadm_config_proxy(&t, &out, &e), 0);
 	SAYS("\"mode\":\"ipvs\"");
 	SAYS("\"ipvs\":{\"scheduler\":\"lc\",\"strictARP\":true}");
@@ -172,22 +164,20 @@ static void flags_of_the_proxy_become_keys(void **state)
 	assert_null(strstr(out.data, "\"min\""));
 }
 
-static void a_flag_without_a_key_is_never_dropped(void **state)
+static void a_flag_without_a_key_is_never_dropped(void **)
 {
 	struct kubeadm_config t = plan("v1.34.3",
 		"services: {kubeproxy: {extra_args: {proxy-mod: ipvs}}}\n");
 
-	(void)state;
 	assert_int_equal(kubeadm_config_print(&t, &out, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
 	assert_non_null(strstr(ERR_TEXT(&e), "--proxy-mod has no known key"));
 }
 
-static void etcd_keeps_its_dirs_on_the_host(void **state)
+static void etcd_keeps_its_dirs_on_the_host(void **)
 {
 	const struct desired_container *etcd;
 
-	(void)state;
 	(void)plan("v1.32.3", "services:\n  etcd:\n    extra_args: {data-dir: "
 	           "/var/lib/rancher/etcd/data, wal-dir: /wal/here}\n"
 	           "    extra_binds: ['/fast:/wal']\n");
@@ -199,9 +189,8 @@ static void etcd_keeps_its_dirs_on_the_host(void **state)
 	SAYS("\"mountPath\": \"/fast/here\"");
 }
 
-static void unit_values_are_escaped(void **state)
+static void unit_values_are_escaped(void **)
 {
-	(void)state;
 	(void)plan("v1.34.3", "services:\n  kubelet:\n    extra_env: "
 	           "[\"A=100%h \\\"$B\\\"\\nUser=x\"]\n"
 	           "    extra_args: {kube-reserved-cgroup: /$x%n}\n");
@@ -210,12 +199,11 @@ static void unit_values_are_escaped(void **state)
 	SAYS(" \"/$$x%%n\" ");
 }
 
-static void volume_names_are_valid(void **state)
+static void volume_names_are_valid(void **)
 {
 	struct kubeadm_patch_volume v;
 	char bind[200] = "/a:/";
 
-	(void)state;
 	kubeadm_patch_volume("/srv/x:/Etc/My_keys.d/:z,ro", &v);
 	assert_string_equal(v.name, "etc-my-keys-d");
 	assert_string_equal(v.from, "/srv/x");
@@ -229,7 +217,7 @@ static void volume_names_are_valid(void **state)
 	assert_int_equal(strlen(v.name), 63);
 }
 
-static void different_mount_paths_get_different_volume_names(void **state)
+static void different_mount_paths_get_different_volume_names(void **)
 {
 	static const char *const paths[] = {
 		"/etc/foo.d", "/etc/foo-d", "/etc/Foo/d", "/", "/k8s/certs",
@@ -239,7 +227,6 @@ static void different_mount_paths_get_different_volume_names(void **state)
 	struct kubeadm_patch_volume v[PATHS];
 	struct strvec binds = STRVEC_INIT;
 
-	(void)state;
 	for (size_t i = 0; i < PATHS; i++) {
 		strvec_add(&binds, "/srv:%s", paths[i]);
 		kubeadm_patch_volume_at(&binds, i, &v[i]);
@@ -255,9 +242,8 @@ static void different_mount_paths_get_different_volume_names(void **state)
 	strvec_clear(&binds);
 }
 
-static void a_variable_can_come_from_a_field_of_the_pod(void **state)
+static void a_variable_can_come_from_a_field_of_the_pod(void **)
 {
-	(void)state;
 	(void)plan("v1.34.3", "services:\n  scheduler:\n    extra_env: "
 	           "['POD_IP=$(fieldRef:status.podIP)', 'B=$(POD_IP)']\n");
 	kubeadm_patch_pod(desired_find(&d, "kube-scheduler"), "x", &out);

@@ -11,7 +11,7 @@
 
 #define FLAG "--pod-infra-container-image=registry.k8s.io/pause:3.10.1"
 
-static void only_that_flag_is_removed(void **state)
+static void only_that_flag_is_removed(void **)
 {
 	static const char *const cases[][2] = {
 		{ "A=\"" FLAG "\"\n", "A=\"\"\n" },
@@ -22,7 +22,6 @@ static void only_that_flag_is_removed(void **state)
 	};
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	assert_false(kubelet_flags_drop_pause_image(&text));
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		buf_puts(&text, cases[i][0]);
@@ -34,9 +33,8 @@ static void only_that_flag_is_removed(void **state)
 	}
 }
 
-static void older_kubelets_keep_it(void **state)
+static void older_kubelets_keep_it(void **)
 {
-	(void)state;
 	assert_true(kubelet_flags_rejects_pause_image("Kubernetes v1.35.0\n"));
 	assert_false(kubelet_flags_rejects_pause_image("Kubernetes v1.34.9\n"));
 	assert_false(kubelet_flags_rejects_pause_image(NULL));

@@ -83,9 +83,8 @@ static const char *find(const char *text)
 
 #define AT "https://raw.githubusercontent.com/projectcalico/calico/"
 
-static void the_version_selects_the_manifest(void **state)
+static void the_version_selects_the_manifest(void **)
 {
-	(void)state;
 	assert_string_equal(find("kubernetes_version: v1.30.14-rancher1-1\n"
 	                         "network: {plugin: canal}"),
 	                    AT "v3.28.1/manifests/canal.yaml 3301956a");
@@ -106,9 +105,8 @@ static void the_version_selects_the_manifest(void **state)
 	                         "\"10.42.0.0/16,fd00::/48\"}}"), "");
 }
 
-static void the_cluster_yml_may_name_another(void **state)
+static void the_cluster_yml_may_name_another(void **)
 {
-	(void)state;
 	assert_string_equal(find("kubernetes_version: v1.20.4\n"
 	                         "network: {plugin: canal, manifest: {url: "
 	                         "\"http://h/c.yml\"}}"), "http://h/c.yml ");
@@ -148,11 +146,10 @@ static void has(const struct buf *text, const char *part)
 		fail_msg("no %s in %s", part, text->data);
 }
 
-static void canal_gets_its_settings(void **state)
+static void canal_gets_its_settings(void **)
 {
 	struct buf t = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	set("kubernetes_version: v1.30.14\n"
 	    "network: {plugin: canal, mtu: 1400, options: {canal_iface: eth1, "
 	    "canal_flannel_backend_port: 4789}}\n"
@@ -173,12 +170,11 @@ static void canal_gets_its_settings(void **state)
 	buf_close(&t);
 }
 
-static void calico_gets_its_settings(void **state)
+static void calico_gets_its_settings(void **)
 {
 	struct buf t = BUF_INIT(BUF_MAX_TEXT);
 	const char *pool;
 
-	(void)state;
 	set("kubernetes_version: v1.30.14\nnetwork: {plugin: calico}\n", calico,
 	    &t);
 	has(&t, "\"veth_mtu\": \"0\"");
@@ -192,11 +188,10 @@ static void calico_gets_its_settings(void **state)
 	buf_close(&t);
 }
 
-static void unrelated_manifest_is_rejected(void **state)
+static void unrelated_manifest_is_rejected(void **)
 {
 	struct buf t = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	set("kubernetes_version: v1.30.14\nnetwork: {plugin: canal, manifest: "
 	    "{file: x.yml}}\n", "kind: ConfigMap\napiVersion: v1\n"
 	    "metadata: {name: a}\n", &t);

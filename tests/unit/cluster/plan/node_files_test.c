@@ -14,19 +14,17 @@
 
 static char path[64];
 
-static int set_up(void **state)
+static int set_up(void **)
 {
 	int fd;
 
-	(void)state;
 	tempname(path, sizeof(path), "files");
 	fd = mkstemp(path);
 	return fd < 0 ? -1 : close(fd);
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	return unlink(path);
 }
 
@@ -83,7 +81,7 @@ static void expect_text(const char *more, const char *name, const char *want,
 
 /* ---- which node gets which files ---- */
 
-static void a_worker_has_only_its_own_keys(void **state)
+static void a_worker_has_only_its_own_keys(void **)
 {
 	static const char *const want[] = {
 		"kube-ca.pem", "kubecfg-kube-node.yaml",
@@ -92,7 +90,6 @@ static void a_worker_has_only_its_own_keys(void **state)
 	};
 	struct node_files f;
 
-	(void)state;
 	make("worker", "", &f);
 	assert_int_equal(f.count, 7);
 	for (size_t i = 0; i < 7; i++)
@@ -105,11 +102,10 @@ static void a_worker_has_only_its_own_keys(void **state)
 	node_files_clear(&f);
 }
 
-static void ca_key_is_only_sent_if_needed(void **state)
+static void ca_key_is_only_sent_if_needed(void **)
 {
 	struct node_files f;
 
-	(void)state;
 	make("controlplane", "", &f);
 	assert_null(find(&f, "kube-ca-key.pem"));
 	assert_null(find(&f, "kube-etcd-10-0-0-1-key.pem"));
@@ -121,11 +117,10 @@ static void ca_key_is_only_sent_if_needed(void **state)
 	node_files_clear(&f);
 }
 
-static void etcds_user_owns_its_key(void **state)
+static void etcds_user_owns_its_key(void **)
 {
 	struct node_files f;
 
-	(void)state;
 	make("etcd", "services:\n  etcd: {uid: 52034, gid: 52034}\n", &f);
 	assert_string_equal(find(&f, "kube-etcd-10-0-0-1-key.pem")->owner,
 	                    "52034:52034");
@@ -133,11 +128,10 @@ static void etcds_user_owns_its_key(void **state)
 	node_files_clear(&f);
 }
 
-static void user_files_are_left_alone(void **state)
+static void user_files_are_left_alone(void **)
 {
 	struct node_files f;
 
-	(void)state;
 	make("controlplane", "services:\n  kube-api:\n    extra_args:\n"
 	     "      oidc-ca-file: /etc/kubernetes/ssl/own.pem\n"
 	     "      x: /etc/kubernetes/own.yaml\n", &f);
@@ -157,11 +151,10 @@ static void user_files_are_left_alone(void **state)
 	"cluster_config: /etc/kubernetes/lifeboat/cluster.yml\n" \
 	"cluster_state: /etc/kubernetes/lifeboat/cluster.lifeboat\n"
 
-static void snapshotd_follows_cluster_yml(void **state)
+static void snapshotd_follows_cluster_yml(void **)
 {
 	struct node_files f;
 
-	(void)state;
 	expect_text("", "snapshotd.yml", HEAD "creation: \"12h\"\n"
 	            "retention: {age: \"72h\"}\n", false);
 	expect_text("services:\n  etcd: {creation: 6h, retention: 24h}\n",
@@ -202,9 +195,8 @@ static void snapshotd_follows_cluster_yml(void **state)
 	"      s3backupconfig:\n        bucket_name: b\n" \
 	"        endpoint: s3.example.org:9000\n"
 
-static void copies_go_to_rkes_bucket(void **state)
+static void copies_go_to_rkes_bucket(void **)
 {
-	(void)state;
 	expect_text(S3, "snapshotd.yml", HEAD "creation: 12h\n"
 	            "retention: {count: 4, age: 0}\nplaces:\n"
 	            "  - at: \"s3://b/\"\n"
@@ -245,9 +237,8 @@ static void copies_go_to_rkes_bucket(void **state)
 	            "    retention: {count: 4}\n", false);
 }
 
-static void the_users_rules_reach_the_api_server(void **state)
+static void the_users_rules_reach_the_api_server(void **)
 {
-	(void)state;
 	expect_text("services:\n  kube-api:\n    audit_log:\n"
 	            "      enabled: true\n      configuration:\n"
 	            "        policy:\n          apiVersion: audit.k8s.io/v1\n"
@@ -270,12 +261,11 @@ static void the_users_rules_reach_the_api_server(void **state)
 	            "  \"resources\": [],\n  \"x\": \"y\"\n}\n", true);
 }
 
-static void a_rate_limit_has_rkes_default(void **state)
+static void a_rate_limit_has_rkes_default(void **)
 {
 	struct node_files f;
 	const char *text;
 
-	(void)state;
 	make("controlplane", "services:\n  kube-api:\n"
 	     "    event_rate_limit: {enabled: true}\n", &f);
 	text = find(&f, "admission.yaml")->text.data;
@@ -287,9 +277,8 @@ static void a_rate_limit_has_rkes_default(void **state)
 	node_files_clear(&f);
 }
 
-static void cloud_configs_are_rendered(void **state)
+static void cloud_configs_are_rendered(void **)
 {
-	(void)state;
 	expect_text("cloud_provider:\n  name: vsphere\n"
 	            "  vsphereCloudProvider:\n"
 	            "    global: {insecure-flag: true, vm-name: ''}\n"

@@ -48,25 +48,22 @@ static void expect_missing(const char *path)
 	strvec_clear(&missing);
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
-	(void)state;
 	for (size_t i = 0; essential[i][0] != NULL; i++)
 		put(essential[i][0], essential[i][1]);
 	put(PKI "users.csv", "token,user,1");
 	return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-	(void)state;
 	node_tar_clear(&t);
 	return 0;
 }
 
-static void an_empty_key_or_manifest_is_missing(void **state)
+static void an_empty_key_or_manifest_is_missing(void **)
 {
-	(void)state;
 	for (size_t i = 0; essential[i][0] != NULL; i++) {
 		put(essential[i][0], "");
 		expect_missing(essential[i][0]);
@@ -75,9 +72,8 @@ static void an_empty_key_or_manifest_is_missing(void **state)
 	}
 }
 
-static void other_files_may_be_empty(void **state)
+static void other_files_may_be_empty(void **)
 {
-	(void)state;
 	put(PKI "users.csv", "");
 	put(PKI "unused.key", "");
 	put(MANIFESTS "disabled.yaml", "");
@@ -86,11 +82,10 @@ static void other_files_may_be_empty(void **state)
 	expect_missing(PKI "users.csv");
 }
 
-static void the_operators_flags_name_the_owner(void **state)
+static void the_operators_flags_name_the_owner(void **)
 {
 	struct node_inspect_owner owner;
 
-	(void)state;
 	put("/etc/default/kubelet",
 	    "KUBELET_EXTRA_ARGS=--hostname-override=cp1\n");
 	node_inspect_owner(&t, &owner);

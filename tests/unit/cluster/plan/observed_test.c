@@ -16,7 +16,7 @@ static int parse(struct observed *r, const char *text, struct err *e)
 	return observed_read(r, text, strlen(text), e);
 }
 
-static void container_fields_are_read(void **state)
+static void container_fields_are_read(void **)
 {
 	static const char text[] =
 		"[{\"Name\": \"/etcd\", \"Image\": \"sha256:1\", \"State\": "
@@ -32,7 +32,6 @@ static void container_fields_are_read(void **state)
 	struct err e = ERR_INIT;
 	const struct observed_container *c;
 
-	(void)state;
 	assert_int_equal(parse(&r, text, &e), 0);
 	/* A single container from the Engine API, with most fields missing. */
 	assert_int_equal(parse(&r, "{\"Name\": \"/x\", \"Config\": {}}", &e),
@@ -63,7 +62,7 @@ static void container_fields_are_read(void **state)
 }
 
 /* RKE's containers have their flags in either list. */
-static void flags_are_found_in_both_lists(void **state)
+static void flags_are_found_in_both_lists(void **)
 {
 	char *entry[] = { "kubelet", "--a=1", "--b=2", "--ab=3" };
 	char *more[] = { "--b=4", "--c" };
@@ -72,7 +71,6 @@ static void flags_are_found_in_both_lists(void **state)
 		.args = { .list = more, .count = 2 },
 	};
 
-	(void)state;
 	assert_string_equal(observed_flag(&c, "--a"), "1");
 	assert_string_equal(observed_flag(&c, "--b"), "4");
 	assert_string_equal(observed_flag(&c, "--ab"), "3");
@@ -81,7 +79,7 @@ static void flags_are_found_in_both_lists(void **state)
 	assert_null(observed_flag(NULL, "--a"));
 }
 
-static void errors_name_the_bad_field(void **state)
+static void errors_name_the_bad_field(void **)
 {
 	static const struct { const char *text, *error; } bad[] = {
 		{ "", "the input is empty: Docker returned no data" },
@@ -102,7 +100,6 @@ static void errors_name_the_bad_field(void **state)
 		  "the input must come from one host" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		struct observed r = OBSERVED_INIT;
 		struct err e = ERR_INIT;
@@ -114,13 +111,12 @@ static void errors_name_the_bad_field(void **state)
 	}
 }
 
-static void oversized_input_is_rejected(void **state)
+static void oversized_input_is_rejected(void **)
 {
 	struct buf b = BUF_INIT(OBSERVED_TEXT_MAX);
 	struct observed r = OBSERVED_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	buf_puts(&b, "[{\"Name\": \"a\", \"Config\": {\"Cmd\": [\"\"");
 	for (int i = 0; i < OBSERVED_WORDS_MAX; i++)
 		buf_puts(&b, ",\"\"");
@@ -144,7 +140,7 @@ static void oversized_input_is_rejected(void **state)
 	buf_close(&b);
 }
 
-static void a_static_pod_is_read_from_its_description(void **state)
+static void a_static_pod_is_read_from_its_description(void **)
 {
 	static const char pod[] =
 		"metadata: {annotations: {lifeboat.files: 0f}}\n"
@@ -163,7 +159,6 @@ static void a_static_pod_is_read_from_its_description(void **state)
 	struct json *j = NULL;
 	const struct observed_container *c;
 
-	(void)state;
 	assert_int_equal(yaml_parse(&y, "pod", pod, strlen(pod), &e), 0);
 	observed_pod_put(&o, "etcd", yaml_root(y), true);
 	assert_int_equal(json_parse(&j, text.data, text.len, text.max, &e), 0);

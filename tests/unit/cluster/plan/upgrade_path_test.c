@@ -26,9 +26,8 @@ static void expect(const char *from, const char *to, bool back,
 	strvec_clear(&steps);
 }
 
-static void minor_versions_are_not_skipped(void **state)
+static void minor_versions_are_not_skipped(void **)
 {
-	(void)state;
 	expect("v1.20.4", "v1.20.15-rancher2-2", false, "");
 	expect("v1.20.4", "v1.21.1", false, "v1.21.1 ");
 	expect("v1.20.15-rancher2", "v1.23.4-rancher1-1", false,
@@ -38,9 +37,8 @@ static void minor_versions_are_not_skipped(void **state)
 	       "v1.32.6-rancher1-1 v1.33 v1.34.1 ");
 }
 
-static void downgrades_are_detected(void **state)
+static void downgrades_are_detected(void **)
 {
-	(void)state;
 	expect("v1.30.1", "v1.29.9", true, "");
 	expect("v1.30.9", "v1.30.1", false, "");
 	expect("v2.0.0", "v1.40.0", true, "");
@@ -53,9 +51,8 @@ static bool restarts(unsigned from, unsigned to)
 		&(struct version){ .major = 1, .minor = to });
 }
 
-static void some_steps_restart_all_pods(void **state)
+static void some_steps_restart_all_pods(void **)
 {
-	(void)state;
 	assert_true(restarts(15, 16) && restarts(30, 31) && restarts(24, 32));
 	assert_false(restarts(15, 15) || restarts(16, 30) || restarts(31, 34));
 }

@@ -21,7 +21,7 @@ static void read_config(struct config *c, struct k8s_release *k,
 		fail_msg("%s", e.text);
 }
 
-static void old_tools_fail_with_a_new_docker(void **state)
+static void old_tools_fail_with_a_new_docker(void **)
 {
 	static const struct {
 		const char *config;
@@ -37,7 +37,6 @@ static void old_tools_fail_with_a_new_docker(void **state)
 	};
 	char text[PREFLIGHT_TEXT];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		const struct transport_facts d = {
 			.docker_version = "29.0.4",
@@ -63,7 +62,7 @@ static void old_tools_fail_with_a_new_docker(void **state)
 	}
 }
 
-static void new_flannel_needs_br_netfilter(void **state)
+static void new_flannel_needs_br_netfilter(void **)
 {
 	static const struct {
 		const char *config;
@@ -78,7 +77,6 @@ static void new_flannel_needs_br_netfilter(void **state)
 		{ "kubernetes_version: v1.32.4", false },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		struct config c;
 		struct k8s_release k;
@@ -91,7 +89,7 @@ static void new_flannel_needs_br_netfilter(void **state)
 	}
 }
 
-static void wrong_cpu_is_refused_before_sending(void **state)
+static void wrong_cpu_is_refused_before_sending(void **)
 {
 	const struct config_node node = { .address = "10.0.0.1" };
 	struct docker_link link = { .api = { .arch = "riscv64" } };
@@ -101,7 +99,6 @@ static void wrong_cpu_is_refused_before_sending(void **state)
 	struct agent_bundle o = AGENT_BUNDLE_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(agent_bundle_send(&h, &o, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	assert_non_null(strstr(ERR_TEXT(&e),

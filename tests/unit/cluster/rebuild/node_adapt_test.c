@@ -87,9 +87,8 @@ static void put_credentials(void)
 	buf_close(&text);
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-	(void)state;
 	put_credentials();
 	put(ETCD, ETCD_WITH("\n   - ", "\n   - ", ""));
 	put(API, "spec:\n containers:\n - name: kube-apiserver\n"
@@ -112,9 +111,8 @@ static int set_up(void **state)
 	return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	node_tar_clear(&m1.files);
 	node_tar_clear(&p.files);
 	word_map_clear(&a.moved);
@@ -131,9 +129,8 @@ static bool serves(const char *host)
 	return cert_is_for(RESULT(SERVER)->data, RESULT(SERVER)->len, host);
 }
 
-static void substitutes_but_keeps_the_token_issuer(void **state)
+static void substitutes_but_keeps_the_token_issuer(void **)
 {
-	(void)state;
 	word_map_add(&a.moved, "", "10.0.0.1", "10.0.0.9");
 	ADAPT();
 	ASSERT_HAS(API, "--advertise-address=10.0.0.9 # m1\n");
@@ -146,9 +143,8 @@ static void substitutes_but_keeps_the_token_issuer(void **state)
 		"system:node:new", "system:nodes"));
 }
 
-static void a_copy_still_refers_to_its_source(void **state)
+static void a_copy_still_refers_to_its_source(void **)
 {
-	(void)state;
 	p.is_copy = true;
 	ADAPT();
 	ASSERT_HAS("/etc/peers", "10.0.0.1 10.0.0.2");
@@ -156,9 +152,8 @@ static void a_copy_still_refers_to_its_source(void **state)
 	ASSERT_HAS(KUBEADM_DIR "scheduler.conf", "https://10.0.0.9:6443");
 }
 
-static void a_copy_does_not_impersonate_its_source(void **state)
+static void a_copy_does_not_impersonate_its_source(void **)
 {
-	(void)state;
 	p.is_copy = true;
 	put("/etc/default/kubelet", "KUBELET_EXTRA_ARGS=\"--node-ip=10.0.0.1,"
 	    "fd00::1 --provider-id=aws:///a/i-1\"");
@@ -169,7 +164,7 @@ static void a_copy_does_not_impersonate_its_source(void **state)
 	ASSERT_HAS(DISTRO_MANIFESTS ".vip", "keepalived");
 }
 
-static void etcd_never_starts_an_empty_cluster(void **state)
+static void etcd_never_starts_an_empty_cluster(void **)
 {
 	static const char *const styles[] = {
 		ETCD_WITH("\n   - ", "\n   - ", " # edited"),
@@ -179,7 +174,6 @@ static void etcd_never_starts_an_empty_cluster(void **state)
 		ETCD_WITH(" ['", "', '", "', --initial-cluster-state=new]"),
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(styles); i++) {
 		struct launch l = LAUNCH_INIT;
 
@@ -196,11 +190,10 @@ static void etcd_never_starts_an_empty_cluster(void **state)
 	}
 }
 
-static void renews_expired_certificates_but_no_ca(void **state)
+static void renews_expired_certificates_but_no_ca(void **)
 {
 	struct cert_info is;
 
-	(void)state;
 	(void)snprintf(p.name, sizeof(p.name), "m1");
 	(void)snprintf(p.address, sizeof(p.address), "10.0.0.1");
 	ADAPT();
@@ -219,12 +212,11 @@ static void renews_expired_certificates_but_no_ca(void **state)
 	assert_non_null(strstr(ERR_TEXT(&e), "ca.crt expired"));
 }
 
-static void sets_the_endpoint_and_the_shared_keys(void **state)
+static void sets_the_endpoint_and_the_shared_keys(void **)
 {
 	static struct node_plan_source m2 = { .is.encryption = "/k" };
 	struct url_list_item endpoint;
 
-	(void)state;
 	assert_int_equal(endpoint_parse(&endpoint, "api", "443", &e), 0);
 	assert_int_equal(node_tar_put(&m2.files, "/k", 0600, "new", 3, &e), 0);
 	a.endpoint = &endpoint;
@@ -236,9 +228,8 @@ static void sets_the_endpoint_and_the_shared_keys(void **state)
 	node_tar_clear(&m2.files);
 }
 
-static void refuses_an_external_ca_or_etcd(void **state)
+static void refuses_an_external_ca_or_etcd(void **)
 {
-	(void)state;
 	node_tar_remove(&m1.files, KUBEADM_PKI "ca.key");
 	assert_int_equal(node_adapt_run(&a, &p, &e), -1);
 	assert_non_null(strstr(ERR_TEXT(&e), "external CA"));
@@ -247,11 +238,10 @@ static void refuses_an_external_ca_or_etcd(void **state)
 	assert_non_null(strstr(ERR_TEXT(&e), "external etcd"));
 }
 
-static void lists_what_the_host_must_provide(void **state)
+static void lists_what_the_host_must_provide(void **)
 {
 	struct node_needs n = { .minor = 0 };
 
-	(void)state;
 	put(DISTRO_MANIFESTS "vip", "spec:\n containers: [{image: vip}]\n"
 	    " volumes:\n - hostPath: {path: /etc/peers, type: File}\n"
 	    " - hostPath: {path: /var/log/vip, type: Directory}\n");
@@ -265,9 +255,8 @@ static void lists_what_the_host_must_provide(void **state)
 	node_needs_clear(&n);
 }
 
-static void a_peer_follows_a_move_without_restarting_etcd(void **state)
+static void a_peer_follows_a_move_without_restarting_etcd(void **)
 {
-	(void)state;
 	STR_COPY(p.name, "m1");
 	STR_COPY(p.address, "10.0.0.1");
 	put(ETCD, ETCD_WITH("\n   - ", "\n   - ", ",m2=https://10.0.0.2:2380"));
@@ -283,9 +272,8 @@ static void add_api_flag(const char *flag)
 	buf_printf(&node_profile_file(&p.files, API)->data, "   - %s\n", flag);
 }
 
-static void a_rehearsal_refers_only_to_itself(void **state)
+static void a_rehearsal_refers_only_to_itself(void **)
 {
-	(void)state;
 	put(DISTRO_MANIFESTS "kube-vip.yaml", "spec: {}");
 	put("/etc/keys", "{}");
 	put("/etc/lifeboat/snapshotd.yml", "dir: /backups");
@@ -299,7 +287,7 @@ static void a_rehearsal_refers_only_to_itself(void **state)
 	assert_false(node_inspect_has(&p.files, "/etc/lifeboat"));
 }
 
-static void a_rehearsal_refuses_what_needs_other_hosts(void **state)
+static void a_rehearsal_refuses_what_needs_other_hosts(void **)
 {
 	static const struct { const char *flag, *keys; int result; } cases[] = {
 		{ "--cloud-provider=external", "{}", 0 },
@@ -310,7 +298,6 @@ static void a_rehearsal_refuses_what_needs_other_hosts(void **state)
 		{ "--v=1", "resources: [{providers: [{}, {kms: {}}]}]", -1 },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		put("/etc/keys", cases[i].keys);
 		ADAPT();

@@ -23,14 +23,13 @@ static const struct catalog_entry entries[] = {
 static struct node_plan_source sources[COUNT(entries)];
 static struct node_backups b;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
 	static struct node_backups_snapshot all[COUNT(entries)];
 	static struct snapshot_file base;
 	static struct backup_set_member member;
 	static struct backup_set set = { .members = &member, .count = 1 };
 
-	(void)state;
 	b = (struct node_backups){
 		.set = &set, .base = &base,
 		.snapshots = all, .snapshot_count = COUNT(all),
@@ -45,7 +44,7 @@ static int set_up(void **state)
 	return 0;
 }
 
-static void no_later_files_are_chosen(void **state)
+static void no_later_files_are_chosen(void **)
 {
 	static const struct {
 		struct node_history_target target;
@@ -58,7 +57,6 @@ static void no_later_files_are_chosen(void **state)
 	struct node_plan p = { .host = "node" };
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const int rc = node_history_find(&b, &cases[i].target, &p, &e);
 
@@ -70,12 +68,11 @@ static void no_later_files_are_chosen(void **state)
 	assert_int_equal(e.kind, ERR_REFUSED);
 }
 
-static void a_rebuild_needs_one_node_of_that_time(void **state)
+static void a_rebuild_needs_one_node_of_that_time(void **)
 {
 	struct node_history_target target = { .revision = 9 };
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(node_history_rewind(&b, &target, &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);
 	assert_non_null(strstr(e.hints, "--newest-files"));
@@ -86,11 +83,10 @@ static void a_rebuild_needs_one_node_of_that_time(void **state)
 }
 
 /* Node "a" has a snapshot from today, and "b" only one from a week ago. */
-static int read_catalog(struct catalog *out, struct store *s, struct err *e)
+static int read_catalog(struct catalog *out, struct store *s, struct err *)
 {
 	const int64_t now = time(NULL);
 
-	(void)e;
 	out->entries = calloc(2, sizeof(*out->entries));
 	assert_non_null(out->entries);
 	for (int i = 0; i < 2; i++) {
@@ -109,7 +105,7 @@ static int read_catalog(struct catalog *out, struct store *s, struct err *e)
 	return 0;
 }
 
-static void old_files_are_listed_until_each_member_has_some(void **state)
+static void old_files_are_listed_until_each_member_has_some(void **)
 {
 	for (const char *name = "ab"; *name != '\0'; name++) {
 		struct store store = { .since = 0 };
@@ -130,7 +126,6 @@ static void old_files_are_listed_until_each_member_has_some(void **state)
 		node_backups_clear(&all);
 		backup_set_forget(&set);
 	}
-	(void)state;
 }
 
 int main(void)

@@ -47,16 +47,15 @@ static bool stays(const char *path)
 	              node_profile_text(&later, path)->data) == 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	node_tar_clear(&earlier);
 	node_tar_clear(&later);
 	strvec_clear(&notes);
 	return 0;
 }
 
-static void no_usable_key_is_removed(void **state)
+static void no_usable_key_is_removed(void **)
 {
 	static const struct {
 		const char *text;
@@ -72,7 +71,6 @@ static void no_usable_key_is_removed(void **state)
 		{ KEYS("secrets, configmaps", BOTH), true },
 	};
 
-	(void)state;
 	put(&earlier, API, ENCRYPTS);
 	for (size_t i = 0; i < 2 * COUNT(cases); i++) {
 		put(&later, API, i % 2 ? ENCRYPTS : "broken: [");
@@ -86,9 +84,8 @@ static void no_usable_key_is_removed(void **state)
 	assert_int_equal(merge(true), 0);
 }
 
-static void keys_that_need_other_files_are_reported(void **state)
+static void keys_that_need_other_files_are_reported(void **)
 {
-	(void)state;
 	put(&earlier, API, ENCRYPTS);
 	put(&earlier, "/keys", KEYS("secrets", BOTH));
 	put(&later, "/keys", KEYS("secrets", "{kms: {name: k}}," BOTH));
@@ -103,9 +100,8 @@ static void keys_that_need_other_files_are_reported(void **state)
 	assert_int_equal(notes.count, 1);
 }
 
-static void a_later_file_keeps_its_permissions(void **state)
+static void a_later_file_keeps_its_permissions(void **)
 {
-	(void)state;
 	put(&later, "/oidc.crt", "-----BEGIN");
 	later.list->mode = 0644;
 	later.list->uid = 7;
@@ -133,7 +129,7 @@ static void put_pair(struct node_tar *t, const char *path, int64_t until)
 	put(t, ADMIN, text.data);
 }
 
-static void a_valid_certificate_stays_with_its_key(void **state)
+static void a_valid_certificate_stays_with_its_key(void **)
 {
 	static const struct {
 		int earlier, later;
@@ -143,7 +139,6 @@ static void a_valid_certificate_stays_with_its_key(void **state)
 		{ 5, 9, false, false }, { 5, 9, true, true },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		put_pair(&earlier, SERVER ".crt", NOW + cases[i].earlier);
 		put_pair(&later, SERVER ".crt", NOW + cases[i].later);
@@ -154,9 +149,8 @@ static void a_valid_certificate_stays_with_its_key(void **state)
 	}
 }
 
-static void another_version_or_ca_is_refused(void **state)
+static void another_version_or_ca_is_refused(void **)
 {
-	(void)state;
 	put(&earlier, API, POD("v1.33.4", "a"));
 	put(&later, API, POD("v1.34.3", "a"));
 	assert_int_equal(merge(false), -1);
@@ -169,9 +163,8 @@ static void another_version_or_ca_is_refused(void **state)
 	assert_int_equal(merge(false), -1);
 }
 
-static void the_daemon_keeps_its_credentials(void **state)
+static void the_daemon_keeps_its_credentials(void **)
 {
-	(void)state;
 	put(&earlier, "/etc/s3", "revoked");
 	put(&later, "/etc/s3", "current");
 	put(&later, LOCATION_CONFIG, "credentials_file: /etc/s3\n");
@@ -179,9 +172,8 @@ static void the_daemon_keeps_its_credentials(void **state)
 	assert_true(stays("/etc/s3") && stays(LOCATION_CONFIG));
 }
 
-static void differences_have_no_secrets(void **state)
+static void differences_have_no_secrets(void **)
 {
-	(void)state;
 	put(&earlier, API, "");
 	put(&later, API, "- --v=1\nimage: a:1\n- --token=SECRET\n- SECRET\n"
 	    "value: SECRET\n\"value\": \"SECRET\"\n# password: SECRET\n"
@@ -198,7 +190,7 @@ static void differences_have_no_secrets(void **state)
 		assert_null(strstr(notes.list[i], "SECRET"));
 }
 
-static void only_readers_restart(void **state)
+static void only_readers_restart(void **)
 {
 	static const struct {
 		const char *path;
@@ -210,7 +202,6 @@ static void only_readers_restart(void **state)
 		{ DISTRO_MANIFESTS "etcd-backup.yaml", 0 }, { ADMIN, 0 },
 	};
 
-	(void)state;
 	put(&later, API, ENCRYPTS);
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_int_equal(node_components_readers(&later, cases[i].path),

@@ -31,9 +31,8 @@ static const struct json *parse(const char *text)
 	return parsed[parsed_count++];
 }
 
-static int clear(void **state)
+static int clear(void **)
 {
-	(void)state;
 	while (parsed_count > 0)
 		json_free(parsed[--parsed_count]);
 	return 0;
@@ -52,9 +51,8 @@ static int plan(const char *addresses, const struct json *const *hosts)
 #define PLAN(addresses, ...) \
 	plan(addresses, (const struct json *[]){ __VA_ARGS__, NULL })
 
-static void matches_by_name_then_address_then_order(void **state)
+static void matches_by_name_then_address_then_order(void **)
 {
-	(void)state;
 	assert_int_equal(PLAN(NULL, HOST("a", AT("10.0.0.9")),
 	                      HOST("b", AT("10.0.0.2")),
 	                      HOST("m3", AT("10.0.0.1")),
@@ -68,11 +66,10 @@ static void matches_by_name_then_address_then_order(void **state)
 	assert_true(plans[3].is_copy);
 }
 
-static void never_guesses_an_address(void **state)
+static void never_guesses_an_address(void **)
 {
 	const struct json *two = HOST("a", AT("10.1.0.1") "," AT("10.2.0.1"));
 
-	(void)state;
 	assert_int_equal(PLAN(NULL, two), -1);
 	assert_non_null(strstr(ERR_TEXT(&e), "--advertise-addresses"));
 	assert_int_equal(PLAN("10.2.0.1", two), 0);
@@ -84,9 +81,8 @@ static void never_guesses_an_address(void **state)
 	assert_int_equal(PLAN(NULL, HOST("a", AT("fd00::1"))), -1);
 }
 
-static void a_resumed_setup_ignores_the_virtual_ip(void **state)
+static void a_resumed_setup_ignores_the_virtual_ip(void **)
 {
-	(void)state;
 	assert_int_equal(PLAN(NULL, parse(
 		"{\"hostname\": \"a\", \"record\": {\"address\": \"10.0.0.7\"},"
 		"\"addresses\": [" AT("10.0.0.100") "," AT("10.0.0.7") "]}")),
@@ -94,9 +90,8 @@ static void a_resumed_setup_ignores_the_virtual_ip(void **state)
 	assert_string_equal(plans[0].address, "10.0.0.7");
 }
 
-static void names_must_be_usable_and_distinct(void **state)
+static void names_must_be_usable_and_distinct(void **)
 {
-	(void)state;
 	assert_int_equal(PLAN(NULL, HOST("localhost", AT("10.0.0.1"))), -1);
 	assert_int_equal(PLAN(NULL, HOST("a: b", AT("10.0.0.1"))), -1);
 	assert_int_equal(PLAN(NULL, HOST("a", AT("10.0.0.1")),
@@ -107,7 +102,7 @@ static void names_must_be_usable_and_distinct(void **state)
 	assert_string_equal(plans[0].name, "m1");
 }
 
-static void parses_an_endpoint(void **state)
+static void parses_an_endpoint(void **)
 {
 	static const char *const cases[][2] = {
 		{ "api", "https://api:6443" }, { "a.b:443", "https://a.b:443" },
@@ -119,7 +114,6 @@ static void parses_an_endpoint(void **state)
 	};
 	struct url_list_item url;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_int_equal(endpoint_parse(&url, cases[i][0], "6443", &e),
 		                 cases[i][1] != NULL ? 0 : -1);
@@ -128,7 +122,7 @@ static void parses_an_endpoint(void **state)
 	}
 }
 
-static void a_new_node_inherits_roles_but_no_conditions(void **state)
+static void a_new_node_inherits_roles_but_no_conditions(void **)
 {
 	const struct json *node = parse(
 		"{\"spec\": {\"taints\": [{\"key\": \"own\"}]}}");
@@ -140,7 +134,6 @@ static void a_new_node_inherits_roles_but_no_conditions(void **state)
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	const struct json *patch;
 
-	(void)state;
 	node_objects_patch(node, source, &text);
 	patch = parse(text.data);
 	assert_true(node_objects_is_control_plane(patch));

@@ -50,9 +50,8 @@ static bool is_in_use(const char *path)
 }
 
 /* The file's directory changes after all of these starts. */
-static void a_deletion_needs_starts_that_the_record_lacks(void **state)
+static void a_deletion_needs_starts_that_the_record_lacks(void **)
 {
-	(void)state;
 	touch(INSTANCE, -90);
 	touch(SOCKET, -80);
 	touch(API, -70);
@@ -65,9 +64,8 @@ static void a_deletion_needs_starts_that_the_record_lacks(void **state)
 	assert_true(is_in_use(INSTANCE));
 }
 
-static void an_upgrade_ends_with_the_restart_of_the_kubelet(void **state)
+static void an_upgrade_ends_with_the_restart_of_the_kubelet(void **)
 {
-	(void)state;
 	touch(ADMIN, -90);
 	touch(INSTANCE, -90);
 	touch(SOCKET, -80);

@@ -71,23 +71,20 @@ static void expect_growth(int expected)
 	assert_string_equal(node, expected ? "m1" : "");
 }
 
-static void finds_new_revisions(void **state)
+static void finds_new_revisions(void **)
 {
-	(void)state;
 	expect_growth(1);
 }
 
-static void follows_the_cluster_across_a_restore(void **state)
+static void follows_the_cluster_across_a_restore(void **)
 {
-	(void)state;
 	logs.cluster_id++;
 	logs.kube_uid_crc = UID;
 	expect_growth(1);
 }
 
-static void ignores_another_cluster(void **state)
+static void ignores_another_cluster(void **)
 {
-	(void)state;
 	logs.cluster_id++;
 	logs.kube_uid_crc = UID + 1;
 	expect_growth(0);

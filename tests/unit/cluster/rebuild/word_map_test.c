@@ -24,9 +24,8 @@ static void check(const char *from, const char *to, const char *before,
 	buf_close(&text);
 }
 
-static void longer_words_stay(void **state)
+static void longer_words_stay(void **)
 {
-	(void)state;
 	check("10.0.0.1", "X", "10.0.0.1,10.0.0.12 110.0.0.1 //10.0.0.1:2380",
 	      "X,10.0.0.12 110.0.0.1 //X:2380");
 	check("m1", "X", "m1.example a.m1 m1-a m1_a m1.",
@@ -36,25 +35,23 @@ static void longer_words_stay(void **state)
 	check("", "X", "a b", "a b");
 }
 
-static void binary_data_stays(void **state)
+static void binary_data_stays(void **)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	buf_append(&text, "m1 \0", 4);
 	assert_int_equal(word_map_replace(&text, "m1", "X", &e), 0);
 	assert_memory_equal(text.data, "m1 \0", 4);
 	buf_close(&text);
 }
 
-static void exchanges_two_addresses_in_any_text(void **state)
+static void exchanges_two_addresses_in_any_text(void **)
 {
 	static const char *const words[] = {
 		"10.0.0.1", "10.0.0.12", "10.0.0.123", "10.0.0", "a",
 	};
 	struct word_map m = { STRVEC_INIT };
 
-	(void)state;
 	word_map_add(&m, "", words[0], words[1]);
 	word_map_add(&m, "", words[1], words[0]);
 	for (unsigned seed = 1; seed <= 200; seed++) {

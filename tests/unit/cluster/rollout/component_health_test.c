@@ -68,12 +68,11 @@ static void expect(char *container, const char *want)
 	assert_string_equal(ERR_TEXT(&e), want);
 }
 
-static void only_a_crashing_member_gets_the_hint(void **state)
+static void only_a_crashing_member_gets_the_hint(void **)
 {
 	char exited[] = "{\"State\":{\"Running\":false}}";
 	char running[] = "{\"State\":{\"Running\":true}}";
 
-	(void)state;
 	expect(exited, "failed\nhint: if its data is damaged, run 'lifeboat "
 	       "member replace m2'");
 	expect(running, "failed");

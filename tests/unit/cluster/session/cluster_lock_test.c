@@ -63,12 +63,11 @@ static int respond(const char *request, const char **out_body)
 	return 200;
 }
 
-static void *serve(void *arg)
+static void *serve(void *)
 {
 	char request[4000];
 	int fd;
 
-	(void)arg;
 	while ((fd = accept(docker.listener, NULL, NULL)) >= 0) {
 		const char *body;
 		int status;
@@ -105,7 +104,7 @@ static int set_up(void **state)
 /* Another run may remove the container as abandoned. Continuing without the
  * lock would let both runs change the cluster, and removing the container that
  * now has the name would steal the other run's lock. */
-static void lost_lock_is_acquired_again(void **state)
+static void lost_lock_is_acquired_again(void **)
 {
 	const struct config_node node = {
 		.address = "m1", .roles = CONFIG_ETCD,
@@ -117,7 +116,6 @@ static void lost_lock_is_acquired_again(void **state)
 	struct err e = ERR_INIT;
 	pthread_t server;
 
-	(void)state;
 	STR_COPY(h.dir, tempdir);
 	(void)snprintf(s.own.digest, sizeof(s.own.digest), "0f");
 	s.fleet.hosts = &h;

@@ -21,12 +21,11 @@ static void open_fails(const char *file, struct err *e)
 	session_close(&s);
 }
 
-static void missing_cluster_yml_is_not_a_missing_state(void **state)
+static void missing_cluster_yml_is_not_a_missing_state(void **)
 {
 	struct err e = ERR_INIT;
 	FILE *f;
 
-	(void)state;
 	assert_int_equal(chdir(tempdir), 0);
 	open_fails("cluster.yml", &e);
 	assert_non_null(strstr(ERR_TEXT(&e),

@@ -76,9 +76,8 @@ static struct json *survey_of(const struct host *h)
 	return j;
 }
 
-static int clear(void **state)
+static int clear(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < c.count; i++) {
 		json_free(surveys[i]);
 		surveys[i] = NULL;
@@ -118,14 +117,13 @@ static void fails(int rc, enum err_kind kind, const char *text)
 	assert_int_equal(e.kind, kind);
 }
 
-static void parses_users_ports_and_ipv6(void **state)
+static void parses_users_ports_and_ipv6(void **)
 {
 	static const char *const invalid[] = {
 		"-oProxyCommand=x", "a b", "@a", "a:0", "a:x", "-l@a", "[::1",
 		",", "a,root@a",
 	};
 
-	(void)state;
 	assert_int_equal(unmanaged_hosts_parse(
 		&c, "cp1, root@cp2:2222,[fd00::3]:22,fd00::4", &e), 0);
 	assert_string_equal(c.nodes[0].user, "");
@@ -141,9 +139,8 @@ static void parses_users_ports_and_ipv6(void **state)
 	}
 }
 
-static void every_member_must_be_listed_or_lost(void **state)
+static void every_member_must_be_listed_or_lost(void **)
 {
-	(void)state;
 	assert_int_equal(CHECK("", STACKED(1), STACKED(2), STACKED(3),
 	                       { .number = 0 }), 0);
 	fails(CHECK("", STACKED(1), STACKED(2)), ERR_REFUSED, "member 'm3'");
@@ -155,25 +152,23 @@ static void every_member_must_be_listed_or_lost(void **state)
 	fails(CHECK("", STACKED(1), { .bare = true }), ERR_REFUSED, "neither");
 }
 
-static void a_member_without_a_name_is_lost_by_its_host_name(void **state)
+static void a_member_without_a_name_is_lost_by_its_host_name(void **)
 {
 	struct host h = { .number = 1, .servers = LOCAL,
 	                  .members = M(1) ",=https://127.0.0.1:2380" };
 
-	(void)state;
 	assert_int_equal(CHECK("localhost", h), 0);
 	assert_string_equal(u.omitted.data, "127.0.0.1=https://127.0.0.1:2380");
 	h.members = M(1) ",=https://10.0.0.2:2380";
 	fails(CHECK("localhost", h), ERR_REFUSED, "member '10.0.0.2'");
 }
 
-static void a_wiped_member_hides_no_host(void **state)
+static void a_wiped_member_hides_no_host(void **)
 {
 	const struct host alone = {
 		.number = 1, .members = M(1), .initial = M(1), .servers = LOCAL,
 	};
 
-	(void)state;
 	assert_int_equal(CHECK("", alone, STACKED(2), STACKED(3)), 0);
 	fails(CHECK("", alone, STACKED(2)), ERR_REFUSED, "data on b lists");
 	fails(CHECK("", { .number = 3, .initial = ALL, .servers = LOCAL }),
@@ -184,11 +179,10 @@ static void a_wiped_member_hides_no_host(void **state)
 	      "snapshot 'x' lists the etcd member 'm2'");
 }
 
-static void a_replaced_member_is_named_by_its_address(void **state)
+static void a_replaced_member_is_named_by_its_address(void **)
 {
 	static const char old[] = M(1) "," M(2) ",m3=https://10.0.0.9:2380";
 
-	(void)state;
 	assert_int_equal(CHECK("", STACKED(1), STACKED(2), STACKED(3)), 0);
 	fails(unmanaged_check_snapshot(&u, "x", 7, old, &e), ERR_REFUSED,
 	      "add 10.0.0.9 to --lost");
@@ -200,16 +194,14 @@ static void a_replaced_member_is_named_by_its_address(void **state)
 	assert_int_equal(u.most_members, 3);
 }
 
-static void data_supersedes_the_initial_cluster(void **state)
+static void data_supersedes_the_initial_cluster(void **)
 {
-	(void)state;
 	assert_int_equal(CHECK("", { .number = 3, .members = M(3),
 	                             .initial = ALL, .servers = LOCAL }), 0);
 }
 
-static void refuses_two_clusters_even_with_one_ca(void **state)
+static void refuses_two_clusters_even_with_one_ca(void **)
 {
-	(void)state;
 	fails(CHECK("", STACKED(1), STACKED(2),
 	            { .number = 3, .members = ALL, .ca = "other" }),
 	      ERR_REFUSED, "etcd CAs differ");
@@ -218,11 +210,10 @@ static void refuses_two_clusters_even_with_one_ca(void **state)
 	      ERR_REFUSED, "a and d belong to different clusters");
 }
 
-static void equal_names_do_not_identify_a_snapshot(void **state)
+static void equal_names_do_not_identify_a_snapshot(void **)
 {
 	static const char members[] = "m1=https://10.9.9.1:2379";
 
-	(void)state;
 	assert_int_equal(CHECK("", { .number = 1, .members = M(1),
 	                             .servers = LOCAL, .cluster_id = 7 }), 0);
 	assert_int_equal(unmanaged_check_snapshot(&u, "x", 7, members, &e), 0);
@@ -231,12 +222,11 @@ static void equal_names_do_not_identify_a_snapshot(void **state)
 	      "another cluster");
 }
 
-static void an_external_etcd_needs_both_kinds_of_hosts(void **state)
+static void an_external_etcd_needs_both_kinds_of_hosts(void **)
 {
 	const struct host etcd = { .number = 1, .members = M(1) };
 	const struct host api = { .servers = "https://10.0.0.1:2379" };
 
-	(void)state;
 	fails(CHECK("", api), ERR_REFUSED, "add the etcd hosts");
 	fails(CHECK("", etcd), ERR_REFUSED, "add all control plane nodes");
 	fails(CHECK("", etcd, { .servers = LOCAL }), ERR_REFUSED,
@@ -252,15 +242,14 @@ static void an_external_etcd_needs_both_kinds_of_hosts(void **state)
 }
 
 /* Otherwise, the user would be told to remove a healthy member's URL. */
-static void a_missing_member_is_reported_before_the_api_servers(void **state)
+static void a_missing_member_is_reported_before_the_api_servers(void **)
 {
-	(void)state;
 	fails(CHECK("", { .number = 1, .members = ALL },
 	            { .servers = "https://10.0.0.2:2379" }), ERR_REFUSED,
 	      "member 'm2'");
 }
 
-static void refuses_what_could_not_start_again(void **state)
+static void refuses_what_could_not_start_again(void **)
 {
 	const struct cert_spec spec = {
 		.name = "peer", .key = CERT_ECDSA_P256, .from = 1000,
@@ -269,7 +258,6 @@ static void refuses_what_could_not_start_again(void **state)
 	struct cert_pair pair = CERT_PAIR_INIT;
 	struct host h = { .number = 1, .members = M(1), .servers = LOCAL };
 
-	(void)state;
 	assert_int_equal(cert_issue(&spec, NULL, &pair, &e), 0);
 	h.certificate = pair.cert.data;
 	assert_int_equal(CHECK("", h), 0);
@@ -283,11 +271,10 @@ static void refuses_what_could_not_start_again(void **state)
 	cert_pair_clear(&pair);
 }
 
-static void raft_files_supersede_the_initial_cluster(void **state)
+static void raft_files_supersede_the_initial_cluster(void **)
 {
 	struct host h = { .number = 2, .initial = ALL, .servers = LOCAL };
 
-	(void)state;
 	fails(CHECK("", h), ERR_REFUSED, "add m1 to --lost");
 	h.voters = 3;
 	fails(CHECK("", h), ERR_REFUSED, "add m1 to --lost");
@@ -295,9 +282,8 @@ static void raft_files_supersede_the_initial_cluster(void **state)
 	assert_int_equal(CHECK("", h), 0);
 }
 
-static int runs(void *arg, const struct url_list_item *m, struct err *why)
+static int runs(void *, const struct url_list_item *m, struct err *why)
 {
-	(void)arg;
 	if (strcmp(m->url, "unknown") == 0)
 		return err_set(why, ERR_REMOTE, "no probe");
 	return strcmp(m->url, "up") == 0;
@@ -308,9 +294,8 @@ static int restart_one(const char *members)
 	return unmanaged_restart_check_quorum("a", members, runs, NULL, &e);
 }
 
-static void a_member_that_quorum_needs_is_not_restarted(void **state)
+static void a_member_that_quorum_needs_is_not_restarted(void **)
 {
-	(void)state;
 	assert_int_equal(restart_one("up"), 0);
 	assert_int_equal(restart_one("up,up"), 0);
 	assert_int_equal(restart_one("up,up,up"), 0);

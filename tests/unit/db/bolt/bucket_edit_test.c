@@ -111,7 +111,7 @@ static size_t pad_mixed(size_t i)
 }
 static size_t pad_huge(size_t i) { return i % 3 == 0 ? (2 << 20) : 100; }
 
-static void bulk_loaded_trees_are_valid(void **state)
+static void bulk_loaded_trees_are_valid(void **)
 {
 	static const struct {
 		uint32_t page_size;
@@ -126,7 +126,6 @@ static void bulk_loaded_trees_are_valid(void **state)
 		{ 65536, 100, 30000, pad_small }, { 4096, 100, 9, pad_huge },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		int fd = build(cases[i].page_size, cases[i].fill, cases[i].n,
 		               cases[i].pad);
@@ -141,14 +140,13 @@ static void bulk_loaded_trees_are_valid(void **state)
 	}
 }
 
-static void bulk_load_rejects_unsorted_keys(void **state)
+static void bulk_load_rejects_unsorted_keys(void **)
 {
 	struct outfile out = OUTFILE_INIT;
 	struct bulk_load d = BULK_LOAD_INIT;
 	struct err e = ERR_INIT;
 	int fd = dbfile_new();
 
-	(void)state;
 	assert_int_equal(outfile_open(&out, fd, 0, "db", &e), 0);
 	assert_int_equal(bulk_load_open(&d, &out, 4096, 100, 2, &e), 0);
 	assert_int_equal(bulk_load_bucket(&d, "key", 3, 0, &e), 0);
@@ -163,7 +161,7 @@ static void bulk_load_rejects_unsorted_keys(void **state)
 }
 
 /* Rewriting leaves the content, and hence etcd's status hash, as it is. */
-static void rewrite_keeps_the_hash(void **state)
+static void rewrite_keeps_the_hash(void **)
 {
 	static const struct { const char *name; uint32_t hash; } known[] = {
 		{ "snap-3.4.23", 0x80853629 }, { "snap-3.7.1", 0x0db9ecd5 },
@@ -172,7 +170,6 @@ static void rewrite_keeps_the_hash(void **state)
 	};
 	const struct bucket_edit none = { .n_replace = 0 };
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(known); i++)
 		for (unsigned fill = 50; fill <= 100; fill += 25) {
 			int from = dbfile_load(known[i].name);
@@ -265,7 +262,7 @@ static void check_branches(int fd)
 }
 
 /* The tree stays finite even if a page holds only one key. */
-static void long_keys_make_a_tree(void **state)
+static void long_keys_make_a_tree(void **)
 {
 	enum { N = 300, LEN = 900 };
 	static unsigned char keys[N][LEN];
@@ -281,7 +278,6 @@ static void long_keys_make_a_tree(void **state)
 	size_t n = 0;
 	int fd = dbfile_new();
 
-	(void)state;
 	assert_int_equal(outfile_open(&out, fd, 0, "db", &e), 0);
 	assert_int_equal(bulk_load_open(&d, &out, 1024, 100, 2, &e), 0);
 	assert_int_equal(bulk_load_bucket(&d, "key", 3, 7, &e), 0);
@@ -306,7 +302,7 @@ static void long_keys_make_a_tree(void **state)
 	(void)close(fd);
 }
 
-static void appends_at_every_shape(void **state)
+static void appends_at_every_shape(void **)
 {
 	static const struct {
 		uint32_t page_size;
@@ -319,7 +315,6 @@ static void appends_at_every_shape(void **state)
 		{ 4096, 3, 3, pad_huge },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		int fd = build(cases[i].page_size, 100, cases[i].n,
 		               cases[i].pad);
@@ -379,7 +374,7 @@ static void check_rows(int fd, const struct leaf_filter *f,
 	tree_close(&t);
 }
 
-static void removes_any_subset_of_rows(void **state)
+static void removes_any_subset_of_rows(void **)
 {
 	static const struct {
 		uint32_t page_size;
@@ -394,7 +389,6 @@ static void removes_any_subset_of_rows(void **state)
 	static unsigned char bits[1000];
 	unsigned seed = 1;
 
-	(void)state;
 	has_distinct_keys = true;
 	for (size_t i = 0; i < 6 * COUNT(shapes); i++) {
 		struct leaf_filter f = { bits, shapes[i / 6].n };
@@ -418,7 +412,7 @@ static void removes_any_subset_of_rows(void **state)
 	has_distinct_keys = false;
 }
 
-static void replaces_buckets(void **state)
+static void replaces_buckets(void **)
 {
 	struct mem_bucket meta = MEM_BUCKET_INIT, members = MEM_BUCKET_INIT;
 	const struct bucket_edit_bucket buckets[] = {
@@ -427,7 +421,6 @@ static void replaces_buckets(void **state)
 	const struct bucket_edit p = { .replace = buckets, .n_replace = 3 };
 	char name[32];
 
-	(void)state;
 	for (int in_place = 0; in_place < 2; in_place++) {
 		int fd = dbfile_load("snap-3.5.30"), to = fd;
 		struct tree t = TREE_INIT, after = TREE_INIT;

@@ -57,12 +57,11 @@ static struct meta meta_of(int fd)
 	return t.meta;
 }
 
-static void a_copy_outlives_the_pages(void **state)
+static void a_copy_outlives_the_pages(void **)
 {
 	const int fd = dbfile_load("tree-3.5.30");
 	const int members = copy_of(fd, "members"), key = copy_of(fd, "key");
 
-	(void)state;
 	assert_int_equal(ftruncate(fd, 0), 0);
 	assert_int_equal(count(members, "members"), 1);
 	assert_int_equal(count(key, "key"), 160);
@@ -72,25 +71,23 @@ static void a_copy_outlives_the_pages(void **state)
 	(void)close(fd);
 }
 
-static void damage_is_left_to_the_reader(void **state)
+static void damage_is_left_to_the_reader(void **)
 {
 	const int fd = dbfile_load("tree-3.5.30");
 	const off_t root = (off_t)meta_of(fd).root * PAGE;
 
-	(void)state;
 	assert_int_equal(copy_of(fd, "no-such-bucket"), -1);
 	assert_int_equal(pwrite(fd, "\xff\xff", 2, root + PAGE_HEADER + 6), 2);
 	assert_int_equal(copy_of(fd, "members"), -1);
 	(void)close(fd);
 }
 
-static void survives_random_damage(void **state)
+static void survives_random_damage(void **)
 {
 	const int fd = dbfile_load("tree-3.5.30");
 	const int pages = (int)meta_of(fd).pages;
 	unsigned seed = 1;
 
-	(void)state;
 	for (int round = 0; round < 2000; round++) {
 		const off_t at = (off_t)(rand_r(&seed) % pages) * PAGE +
 		                 rand_r(&seed) % 64;
@@ -114,7 +111,7 @@ static void survives_random_damage(void **state)
 static void commit_until_killed(int fd, struct meta m)
 {
 	const uint64_t spare = m.pages - 2;
-	unsigned char root[PAGE], zeros[PAGE] = { 0 }, meta[META_BYTES];
+	unsigned char root[PAGE], zeros[PAGE] = {}, meta[META_BYTES];
 
 	(void)alarm(60);
 	if (pread(fd, root, PAGE, (off_t)m.root * PAGE) != PAGE)
@@ -135,14 +132,13 @@ static void commit_until_killed(int fd, struct meta m)
 	}
 }
 
-static void a_commit_during_the_copy_repeats_it(void **state)
+static void a_commit_during_the_copy_repeats_it(void **)
 {
 	const int fd = dbfile_load("tree-3.5.30");
 	struct meta m = meta_of(fd);
 	int intact = 0, status = 0;
 	pid_t writer;
 
-	(void)state;
 	m.pages += 2;
 	assert_int_equal(ftruncate(fd, (off_t)m.pages * PAGE), 0);
 	writer = fork();

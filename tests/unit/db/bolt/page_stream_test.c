@@ -106,9 +106,8 @@ static void assert_events(uint64_t first, uint64_t pages, const char *want)
 	}
 }
 
-static void splits_pages_and_runs(void **state)
+static void splits_pages_and_runs(void **)
 {
-	(void)state;
 	clear_image();
 	assert_events(2, 6, "2 3 4 5 ");
 	assert_events(0, 2, "0 1 ");
@@ -120,9 +119,8 @@ static void splits_pages_and_runs(void **state)
 	assert_events(2, 8, "2 4! 5! 3+2 6 7 ");
 }
 
-static void stale_runs_overlap_live_ones(void **state)
+static void stale_runs_overlap_live_ones(void **)
 {
-	(void)state;
 	clear_image();
 	/* A stale run of 4 at page 2 covers a live run of 2 at page 4. */
 	page(2, 2, PAGE_LEAF, 3);
@@ -138,9 +136,8 @@ static void stale_runs_overlap_live_ones(void **state)
 	assert_events(2, 8, "3! 2+3 6 7 4+3 5+2 ");
 }
 
-static void reports_invalid_pages(void **state)
+static void reports_invalid_pages(void **)
 {
-	(void)state;
 	clear_image();
 	page(2, 2, 0x20, 0);
 	page(3, 3, PAGE_META, 0);
@@ -154,11 +151,10 @@ static void reports_invalid_pages(void **state)
 	              "file) 5! 6 7! (extends past the end of the file) 8 ");
 }
 
-static void overlapping_runs_are_limited(void **state)
+static void overlapping_runs_are_limited(void **)
 {
 	struct buf want = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	clear_image();
 	/* 70 runs that all end with page 200. */
 	for (uint64_t i = 2; i < 72; i++)
@@ -175,7 +171,7 @@ static void overlapping_runs_are_limited(void **state)
 	buf_close(&want);
 }
 
-static void oversized_runs_are_not_buffered(void **state)
+static void oversized_runs_are_not_buffered(void **)
 {
 	const uint32_t most = PAGE_STREAM_RUN_MAX / PAGE;
 	struct events t = { .text = BUF_INIT(BUF_MAX_TEXT), .stop_at = -1 };
@@ -183,7 +179,6 @@ static void oversized_runs_are_not_buffered(void **state)
 	struct page_stream w = PAGE_STREAM_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	clear_image();
 	page(2, 2, PAGE_LEAF, most);
 	assert_int_equal(page_stream_open(&w, &owner, PAGE, 2, most + 100, &e),
@@ -208,14 +203,13 @@ static void oversized_runs_are_not_buffered(void **state)
 	buf_close(&t.text);
 }
 
-static void stops_on_error_and_at_file_end(void **state)
+static void stops_on_error_and_at_file_end(void **)
 {
 	struct events t = { .stop_at = 4 };
 	const struct page_stream_owner owner = { .page = on_page, .arg = &t };
 	struct page_stream w = PAGE_STREAM_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	clear_image();
 	for (size_t piece = 100; piece <= 2048; piece += 487) {
 		assert_int_equal(run(&t, 2, 9, piece, &e), -1);

@@ -25,7 +25,7 @@ static uint64_t count(struct tree *t, const struct tree_bucket *b)
 	return n;
 }
 
-static void walks_and_finds(void **state)
+static void walks_and_finds(void **)
 {
 	int fd = dbfile_load("tree-3.5.30");
 	struct tree t = TREE_INIT;
@@ -36,7 +36,6 @@ static void walks_and_finds(void **state)
 	bool found = false;
 	uint64_t n = 0;
 
-	(void)state;
 	assert_int_equal(tree_open(&t, fd, &e), 0);
 	tree_top(&t, &top);
 	assert_int_equal(count(&t, &top), 10);
@@ -112,7 +111,7 @@ static const char *walk_all(int fd)
 	return text;
 }
 
-static void reports_what_is_damaged(void **state)
+static void reports_what_is_damaged(void **)
 {
 	struct tree t = TREE_INIT;
 	struct tree_bucket key;
@@ -124,7 +123,6 @@ static void reports_what_is_damaged(void **state)
 	off_t at;
 	int fd = dbfile_load("tree-3.5.30"), bare = dbfile_new();
 
-	(void)state;
 	assert_string_equal(walk_all(fd), "");
 	assert_int_equal(tree_open(&t, fd, &e), 0);
 	assert_int_equal(tree_bucket(&t, "key", &key, &e), 0);
@@ -173,13 +171,12 @@ static void reports_what_is_damaged(void **state)
 }
 
 /* Any damage results in an error or a completed walk, never a crash. */
-static void survives_random_damage(void **state)
+static void survives_random_damage(void **)
 {
 	unsigned seed = 7;
 	struct stat st;
 	int fd;
 
-	(void)state;
 	for (int round = 0; round < 3000; round++) {
 		if (round % 50 == 0) {
 			if (round > 0)

@@ -10,11 +10,10 @@
 
 #include "db/distro/launch.h"
 
-static void an_env_file_is_read_as_people_save_it(void **state)
+static void an_env_file_is_read_as_people_save_it(void **)
 {
 	struct launch l = LAUNCH_INIT;
 
-	(void)state;
 	launch_add_env_file(&l, "\xef\xbb\xbf" "ETCD_NAME=\"a b\"\r\n"
 	                    "# ETCD_DATA_DIR=/no\r\n\r\n"
 	                    "  export ETCD_KEY_FILE='/k' \r\nnonsense\n"
@@ -26,7 +25,7 @@ static void an_env_file_is_read_as_people_save_it(void **state)
 	launch_clear(&l);
 }
 
-static void an_env_file_is_read_as_systemd_reads_it(void **state)
+static void an_env_file_is_read_as_systemd_reads_it(void **)
 {
 	static const char *const cases[][2] = {
 		{ "a # b  ", "a # b" }, { "\"a\" 'b'c", "abc" },
@@ -36,7 +35,6 @@ static void an_env_file_is_read_as_systemd_reads_it(void **state)
 	};
 	char text[80];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct launch l = LAUNCH_INIT;
 
@@ -49,11 +47,10 @@ static void an_env_file_is_read_as_systemd_reads_it(void **state)
 	}
 }
 
-static void a_drop_in_replaces_the_command_and_a_flag_wins(void **state)
+static void a_drop_in_replaces_the_command_and_a_flag_wins(void **)
 {
 	struct launch l = LAUNCH_INIT;
 
-	(void)state;
 	launch_add_unit(&l, "Environment=ETCD_NAME=%H \"MORE=-x 1 --y=2\"\n"
 	                "Environment=ETCD_DATA_DIR=/env\n"
 	                "EnvironmentFile=-/etc/default/%p\n"
@@ -72,12 +69,11 @@ static void a_drop_in_replaces_the_command_and_a_flag_wins(void **state)
 	launch_clear(&l);
 }
 
-static void the_longest_mount_translates_a_path(void **state)
+static void the_longest_mount_translates_a_path(void **)
 {
 	struct launch l = LAUNCH_INIT;
 	char out[PATH_MAX];
 
-	(void)state;
 	assert_false(launch_host_path(&l, "relative", out));
 	strvec_add(&l.mounts, "/data/in/=/b");
 	strvec_add(&l.mounts, "/data=/a");
@@ -89,12 +85,11 @@ static void the_longest_mount_translates_a_path(void **state)
 	launch_clear(&l);
 }
 
-static void any_escaped_value_survives_any_line_before_it(void **state)
+static void any_escaped_value_survives_any_line_before_it(void **)
 {
 	static const char alphabet[] = "a/=- \t\"'#%;{}()";
 	unsigned seed = 64;
 
-	(void)state;
 	for (int round = 0; round < 2000; round++) {
 		struct buf text = BUF_INIT(BUF_MAX_LINE);
 		struct launch l = LAUNCH_INIT;
@@ -117,12 +112,11 @@ static void any_escaped_value_survives_any_line_before_it(void **state)
 	}
 }
 
-static void expansion_is_bounded(void **state)
+static void expansion_is_bounded(void **)
 {
 	struct launch l = LAUNCH_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	strvec_set(&l.env, "A", "%*s", LAUNCH_TEXT_MAX / 2, "x");
 	launch_add_command(&l, "$A$A$A");
 	assert_int_equal(launch_check(&l, &e), -1);

@@ -8,9 +8,8 @@
 #include "db/etcd/etcd_endpoints.h"
 #include "util/base/buf.h"
 
-static int add_url(void *arg, const char *url, struct err *e)
+static int add_url(void *arg, const char *url, struct err *)
 {
-	(void)e;
 	buf_printf(arg, "%s ", url);
 	return 0;
 }
@@ -27,7 +26,7 @@ static void assert_read(const char *list, bool tls, const char *result)
 	buf_close(&seen);
 }
 
-static void endpoints_are_read_as_etcdctl_does(void **state)
+static void endpoints_are_read_as_etcdctl_does(void **)
 {
 	static const struct {
 		const char *list;
@@ -52,12 +51,11 @@ static void endpoints_are_read_as_etcdctl_does(void **state)
 		 "http://httpd:1 http://http:2 http://etcd_1:3 "},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_read(cases[i].list, cases[i].tls, cases[i].result);
 }
 
-static void errors_suggest_the_correct_form(void **state)
+static void errors_suggest_the_correct_form(void **)
 {
 	static const struct {
 		const char *list;
@@ -122,16 +120,14 @@ static void errors_suggest_the_correct_form(void **state)
 		{"[::1]:x", false, "endpoint '[::1]:x': invalid port 'x'"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_read(cases[i].list, cases[i].tls, cases[i].error);
 }
 
-static void endpoints_have_limits(void **state)
+static void endpoints_have_limits(void **)
 {
 	struct buf list = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	for (int i = 1; i <= 1000; i++)
 		buf_printf(&list, "https://10.0.0.%d:2379,", i % 250);
 	assert_read(list.data, true, "more than 64 endpoints");
@@ -144,7 +140,7 @@ static void endpoints_have_limits(void **state)
 	buf_close(&list);
 }
 
-static void hints_at_a_missing_port(void **state)
+static void hints_at_a_missing_port(void **)
 {
 	static const struct {
 		const char *url, *text;
@@ -159,7 +155,6 @@ static void hints_at_a_missing_port(void **state)
 		 "listens on 2379, so use https://[::1]:2379"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = {.kind = ERR_REMOTE, .text = "x"};
 

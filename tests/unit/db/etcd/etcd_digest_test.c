@@ -13,50 +13,45 @@
  * to hash any older revision. */
 static enum etcd_errors fault;
 
-enum etcd_errors etcd_client_fault(const struct etcd_client *c)
+enum etcd_errors etcd_client_fault(const struct etcd_client *)
 {
-	(void)c;
 	return fault;
 }
 
-int etcd_maintenance_status(struct etcd_client *c, size_t endpoint,
-                            struct etcd_maintenance_status *out, struct err *e)
+int etcd_maintenance_status(struct etcd_client *, size_t,
+                            struct etcd_maintenance_status *out, struct err *)
 {
-	(void)c, (void)endpoint, (void)e;
 	*out = (struct etcd_maintenance_status){ .revision = 6 };
 	return 0;
 }
 
-bool etcd_maintenance_hash_is_quick(const struct etcd_maintenance_status *s)
+bool etcd_maintenance_hash_is_quick(const struct etcd_maintenance_status *)
 {
-	(void)s;
 	return true;
 }
 
-int etcd_maintenance_hash(struct etcd_client *c, size_t endpoint,
+int etcd_maintenance_hash(struct etcd_client *, size_t,
                           int64_t revision, struct etcd_maintenance_hash *out,
                           struct err *e)
 {
-	(void)c, (void)endpoint;
 	*out = (struct etcd_maintenance_hash){ .revision = 6 };
 	return revision == 0 ? 0 : err_set(e, ERR_REMOTE, "HashKV failed");
 }
 
-int etcd_kv_range(struct etcd_client *c, const struct etcd_kv_range *range,
-                  int (*on_pair)(void *arg, const struct etcd_kv_pair *pair,
+int etcd_kv_range(struct etcd_client *, const struct etcd_kv_range *,
+                  int (*)(void *arg, const struct etcd_kv_pair *pair,
                                  struct err *e),
-                  void *arg, struct etcd_kv_range_info *out, struct err *e)
+                  void *arg, struct etcd_kv_range_info *, struct err *e)
 {
-	(void)c, (void)range, (void)on_pair, (void)arg, (void)out;
+	(void)arg;
 	return err_set(e, ERR_USAGE, "unexpected call");
 }
 
-static void only_a_compaction_is_tolerated(void **state)
+static void only_a_compaction_is_tolerated(void **)
 {
 	const struct etcd_digest want = { .revision = 5, .hash = 1 };
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(etcd_digest_check(NULL, &want, &e), -1);
 	assert_int_equal(e.kind, ERR_REMOTE);
 	fault = ETCD_FAULT_COMPACTED;

@@ -19,14 +19,13 @@ static uint64_t parse(const char *value)
 	return etcd_quota_parse(text);
 }
 
-static void accepts_only_a_complete_positive_number(void **state)
+static void accepts_only_a_complete_positive_number(void **)
 {
 	static const char *const invalid[] = {
 		"", "\n", "-1\n", "0\n", "NaN\n", "+Inf\n", "1e30\n", "2.1e",
 		"2147", "12x\n",
 	};
 
-	(void)state;
 	assert_int_equal(parse("2.147483648e+09\n"), UINT64_C(2) << 30);
 	assert_int_equal(parse("4000\nother 1\n"), 4000);
 	assert_int_equal(etcd_quota_parse("other 1\n"), 0);
@@ -34,11 +33,10 @@ static void accepts_only_a_complete_positive_number(void **state)
 		assert_int_equal(parse(invalid[i]), 0);
 }
 
-static void compares_sizes_with_known_quotas(void **state)
+static void compares_sizes_with_known_quotas(void **)
 {
 	char text[ETCD_QUOTA_TEXT];
 
-	(void)state;
 	assert_false(etcd_quota_is_near(799, 1000));
 	assert_true(etcd_quota_is_near(800, 1000));
 	assert_false(etcd_quota_is_near(800, 0));

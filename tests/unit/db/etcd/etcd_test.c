@@ -21,22 +21,20 @@ struct taken {
 	struct buf data;
 };
 
-static int on_size(void *arg, uint64_t size, struct err *e)
+static int on_size(void *arg, uint64_t size, struct err *)
 {
 	struct taken *t = arg;
 
-	(void)e;
 	assert_int_equal(t->data.len, 0);
 	t->size = size;
 	t->sizes++;
 	return 0;
 }
 
-static int on_data(void *arg, const void *data, size_t len, struct err *e)
+static int on_data(void *arg, const void *data, size_t len, struct err *)
 {
 	struct taken *t = arg;
 
-	(void)e;
 	assert_true(len > 0);
 	assert_int_equal(t->sizes, 1);
 	buf_append(&t->data, data, len);
@@ -135,11 +133,10 @@ static void stop(struct test_stream *t)
 	buf_close(&t->taken.data);
 }
 
-static void snapshots_arrive_whole_however_split(void **state)
+static void snapshots_arrive_whole_however_split(void **)
 {
 	struct test_stream t;
 
-	(void)state;
 	for (size_t piece = 1; piece < 1100; piece += piece < 40 ? 1 : 97) {
 		start(&t);
 		message(&t.b, 1048, image, 1000, true);
@@ -161,11 +158,10 @@ static void snapshots_arrive_whole_however_split(void **state)
 	}
 }
 
-static void blobs_are_not_copied(void **state)
+static void blobs_are_not_copied(void **)
 {
 	struct test_stream t;
 
-	(void)state;
 	start(&t);
 	message(&t.b, 0, image, 1024, false);
 	/* One input chunk yields one output chunk. */
@@ -174,11 +170,10 @@ static void blobs_are_not_copied(void **state)
 	stop(&t);
 }
 
-static void rejects_an_inconsistent_size(void **state)
+static void rejects_an_inconsistent_size(void **)
 {
 	struct test_stream t;
 
-	(void)state;
 	start(&t);
 	assert_int_equal(send(&t, 1024, image, 1024), 0);
 	assert_int_equal(send(&t, 100, image, 512), -1);
@@ -205,11 +200,10 @@ static void rejects_an_inconsistent_size(void **state)
 	stop(&t);
 }
 
-static void rejects_excess_data(void **state)
+static void rejects_excess_data(void **)
 {
 	struct test_stream t;
 
-	(void)state;
 	start(&t);
 	assert_int_equal(send(&t, 512, image, 512), 0);
 	assert_int_equal(send(&t, 0, image, 544), -1);
@@ -229,11 +223,10 @@ static void rejects_excess_data(void **state)
 	stop(&t);
 }
 
-static void rejects_a_truncated_stream(void **state)
+static void rejects_a_truncated_stream(void **)
 {
 	struct test_stream t;
 
-	(void)state;
 	start(&t);
 	assert_int_equal(snapshot_stream_finish(&t.s, &t.e), -1);
 	assert_string_equal(ERR_TEXT(&t.e),
@@ -254,11 +247,10 @@ static void rejects_a_truncated_stream(void **state)
 	stop(&t);
 }
 
-static void rejects_endless_empty_messages(void **state)
+static void rejects_endless_empty_messages(void **)
 {
 	struct test_stream t;
 
-	(void)state;
 	start(&t);
 	assert_int_equal(send(&t, 512, image, 1024), 0);
 	for (int i = 0; i < SNAPSHOT_STREAM_EMPTY_MAX; i++)
@@ -270,7 +262,7 @@ static void rejects_endless_empty_messages(void **state)
 	stop(&t);
 }
 
-static void rejects_malformed_messages(void **state)
+static void rejects_malformed_messages(void **)
 {
 	static const struct {
 		const char *bytes;
@@ -289,7 +281,6 @@ static void rejects_malformed_messages(void **state)
 	};
 	struct test_stream t;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		start(&t);
 		buf_append(&t.b, bad[i].bytes, bad[i].len);
@@ -301,11 +292,10 @@ static void rejects_malformed_messages(void **state)
 
 /* ---- faults ---- */
 
-static void classifies_errors_by_message(void **state)
+static void classifies_errors_by_message(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(
 		etcd_errors_of("etcdserver: mvcc: required revision has "
 			       "been compacted"),

@@ -20,11 +20,10 @@ struct taken {
 };
 
 static int on_begin(void *arg, uint64_t cluster_id, uint64_t revision,
-                    struct err *e)
+                    struct err *)
 {
 	struct taken *t = arg;
 
-	(void)e;
 	t->begins++;
 	t->cluster_id = cluster_id;
 	t->revision = revision;
@@ -46,11 +45,10 @@ static int on_row(void *arg, const struct revision *r, const void *value,
 	return 0;
 }
 
-static int on_whole(void *arg, struct err *e)
+static int on_whole(void *arg, struct err *)
 {
 	struct taken *t = arg;
 
-	(void)e;
 	t->wholes++;
 	buf_puts(&t->rows, ".\n");
 	return 0;
@@ -133,11 +131,10 @@ static int create(struct watch *w, uint64_t revision)
 	return send(w);
 }
 
-static void events_become_rows_however_split(void **state)
+static void events_become_rows_however_split(void **)
 {
 	struct watch w;
 
-	(void)state;
 	for (size_t piece = 1; piece < 200; piece += piece < 40 ? 1 : 37) {
 		start(&w, 0);
 		w.piece = piece;
@@ -164,11 +161,10 @@ static void events_become_rows_however_split(void **state)
 	}
 }
 
-static void a_missing_revision_is_noticed(void **state)
+static void a_missing_revision_is_noticed(void **)
 {
 	struct watch w;
 
-	(void)state;
 	start(&w, 0);
 	assert_int_equal(create(&w, 4), 0);
 	put_event(&w, false, "a", 6);
@@ -196,7 +192,7 @@ static void a_missing_revision_is_noticed(void **state)
 	stop(&w);
 }
 
-static void classifies_cancellations(void **state)
+static void classifies_cancellations(void **)
 {
 	static const struct {
 		const char *reason, *told;
@@ -222,7 +218,6 @@ static void classifies_cancellations(void **state)
 	};
 	struct watch w;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		start(&w, 3);
 		put_header(&w, 20);
@@ -250,12 +245,11 @@ static void refuse(struct watch *w, const char *why)
 	stop(w);
 }
 
-static void rejects_malformed_messages(void **state)
+static void rejects_malformed_messages(void **)
 {
 	const char *broken = "watch: malformed message";
 	struct watch w;
 
-	(void)state;
 	start(&w, 0);                   /* an event before the watch is
 	                                 * created */
 	put_event(&w, false, "a", 5);
@@ -297,11 +291,10 @@ static void rejects_malformed_messages(void **state)
 	}
 }
 
-static void sink_errors_are_passed_through(void **state)
+static void sink_errors_are_passed_through(void **)
 {
 	struct watch w;
 
-	(void)state;
 	start(&w, 0);
 	assert_int_equal(create(&w, 4), 0);
 	w.taken.full = true;
@@ -313,13 +306,12 @@ static void sink_errors_are_passed_through(void **state)
 }
 
 /* A field can declare a length that exceeds the event limit. */
-static void buffers_at_most_one_event(void **state)
+static void buffers_at_most_one_event(void **)
 {
 	static char piece[1 << 20];
 	struct watch w;
 	int rc, n = 0;
 
-	(void)state;
 	start(&w, 0);
 	assert_int_equal(create(&w, 4), 0);
 	rc = watch_stream_begin(&w.s, WATCH_STREAM_MESSAGE_MAX, &w.e);

@@ -93,9 +93,8 @@ static void check_names(const char *end, const char *other)
 	assert_true(sum.buckets[0].leaf_pages > 10);
 }
 
-static void names_like_revisions(void **state)
+static void names_like_revisions(void **)
 {
-	(void)state;
 	check_names("_database", "_database");
 	check_names("_databaset", "_databasez");
 	check_names("_database", "");
@@ -120,7 +119,7 @@ static void record(unsigned char *v, size_t size, char name)
 static const char *check_values(size_t size, struct db_check_summary *sum)
 {
 	static unsigned char values[4][16 * MIB];
-	unsigned char keys[4][REVISION_TOMBSTONE_BYTES], header[16] = { 0 };
+	unsigned char keys[4][REVISION_TOMBSTONE_BYTES], header[16] = {};
 	struct bulk_load_element items[4];
 	struct db db;
 	uint64_t page;
@@ -143,18 +142,16 @@ static const char *check_values(size_t size, struct db_check_summary *sum)
 	return finish(&db, sum);
 }
 
-static void large_values_side_by_side(void **state)
+static void large_values_side_by_side(void **)
 {
 	struct db_check_summary sum;
 
-	(void)state;
 	assert_string_equal(check_values(10 * MIB + 100, &sum), "");
 	assert_int_equal(sum.rows.live_keys, 4);
 }
 
-static void a_limit_is_not_damage(void **state)
+static void a_limit_is_not_damage(void **)
 {
-	(void)state;
 	assert_string_equal(check_values(15 * MIB, NULL),
 	                    "not checked: page 2 of bucket 'key' exceeds the "
 	                    "supported page size");
@@ -163,7 +160,7 @@ static void a_limit_is_not_damage(void **state)
 
 /* ---- free pages that hold stale root bucket pages ---- */
 
-static void many_old_pages(void **state)
+static void many_old_pages(void **)
 {
 	static unsigned char value[3600];
 	static const char json[] = "{\"id\":1}";
@@ -171,14 +168,13 @@ static void many_old_pages(void **state)
 		.key = (const unsigned char *)"alarm", .key_len = 5,
 		.value = value, .value_len = sizeof(value), .is_bucket = true,
 	};
-	unsigned char header[16] = { 0 };
+	unsigned char header[16] = {};
 	struct bulk_load_element members[100];
 	char ids[100][4];
 	struct db_check_summary sum;
 	struct db db;
 	uint64_t page;
 
-	(void)state;
 	begin(&db);
 	for (int i = 0; i < SCAN_KEPT_MAX / 3600 + 100; i++)
 		must(&db, bulk_load_page(&db.d, true, &old, 1, &page, &db.e));

@@ -73,11 +73,10 @@ static const struct {
 	{ "al", 0x4223a1ff, 4, 10, 3, -1, 3109275040u },
 };
 
-static void agrees_with_etcd(void **state)
+static void agrees_with_etcd(void **)
 {
 	static const size_t pieces[] = { 1, 777, 4096, 65536 };
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(known); i++) {
 		load(known[i].name);
 		for (size_t p = 0; p < 4; p++) {
@@ -103,7 +102,7 @@ static void agrees_with_etcd(void **state)
 
 /* HashKV of one uncompacted file matches the servers' responses at several
  * revisions and compactions. */
-static void hash_kv_at_any_revision(void **state)
+static void hash_kv_at_any_revision(void **)
 {
 	static const struct {
 		uint64_t revision;
@@ -117,7 +116,6 @@ static void hash_kv_at_any_revision(void **state)
 	struct db_check im;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	load("hk-3.5.30-0");
 	assert_int_equal(check(&im, 4096, &e), 0);
 	for (size_t i = 0; i < COUNT(cuts); i++) {
@@ -130,12 +128,11 @@ static void hash_kv_at_any_revision(void **state)
 	db_check_close(&im);
 }
 
-static void reads_the_small_buckets(void **state)
+static void reads_the_small_buckets(void **)
 {
 	struct db_check im;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	load("snap-3.7.1");
 	assert_int_equal(check(&im, 4096, &e), 0);
 	assert_string_equal(im.sum.storage_version, "3.7.0");
@@ -175,11 +172,10 @@ static void expect_finding(const char *text)
 	db_check_close(&im);
 }
 
-static void reports_what_is_damaged(void **state)
+static void reports_what_is_damaged(void **)
 {
 	size_t at;
 
-	(void)state;
 	load("tree-3.5.30");
 	file.data[LEAF] ^= 1;
 	expect_finding("page 23 of bucket 'key' has the wrong page ID");
@@ -245,7 +241,7 @@ static void reports_what_is_damaged(void **state)
 }
 
 /* A row whose record contradicts its revision. */
-static void checks_records(void **state)
+static void checks_records(void **)
 {
 	struct page p;
 	struct page_item it;
@@ -253,7 +249,6 @@ static void checks_records(void **state)
 	size_t name, mod;
 	unsigned i = 0;
 
-	(void)state;
 	load("tree-3.5.30");
 	page_view(&p, file.data + LATEST, 4096);
 	do      /* the third write of a key */
@@ -279,11 +274,10 @@ static void checks_records(void **state)
 
 /* No flipped byte causes a crash, and all are detected except in free or unused
  * space. */
-static void every_flipped_byte(void **state)
+static void every_flipped_byte(void **)
 {
 	size_t silent = 0;
 
-	(void)state;
 	load("snap-3.5.30");
 	for (size_t at = 0; at < file.len; at++) {
 		struct db_check im;

@@ -27,12 +27,11 @@ static bool is_newest(const struct keyspace_item *items, size_t n, size_t i)
 	return !items[i].tombstone;
 }
 
-static void one_row_of_each_key_is_left(void **state_)
+static void one_row_of_each_key_is_left(void **)
 {
 	struct keyspace_item items[ITEMS], all[ITEMS];
 	struct err e = ERR_INIT;
 
-	(void)state_;
 	for (int round = 0; round < ROUNDS; round++) {
 		struct keyspace v = { .items = items, .count = draw(ITEMS) };
 		size_t n = v.count, left = 0, keys = 1 + draw(50);

@@ -34,12 +34,11 @@ static uint32_t make(unsigned char *record, size_t max)
 	return (uint32_t)len + 3;
 }
 
-static void keys_come_in_order(void **state_)
+static void keys_come_in_order(void **)
 {
 	unsigned char (*records)[RECORD] = calloc(ITEMS, sizeof(*records));
 	struct keyspace_item items[ITEMS];
 
-	(void)state_;
 	assert_non_null(records);
 	for (int round = 0; round < ROUNDS; round++) {
 		size_t n = draw(ITEMS);

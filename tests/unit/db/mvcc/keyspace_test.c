@@ -62,11 +62,10 @@ static void check(const struct side *s, const struct side *other, bool single)
 	assert_int_equal(kept, s->v.count);
 }
 
-static void common_rows_are_dropped(void **state_)
+static void common_rows_are_dropped(void **)
 {
 	static unsigned char rows[ROWS][2][LEN];
 
-	(void)state_;
 	for (int round = 0; round < ROUNDS; round++) {
 		struct side a = { .n = 0 }, b = { .n = 0 };
 		size_t each = 1 + draw(2), n = draw(REVISIONS) * each;

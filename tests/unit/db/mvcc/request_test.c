@@ -13,22 +13,20 @@
 static struct tree tree = TREE_INIT;
 static struct keyspace keys = KEYSPACE_INIT;
 
-static int open_sample(void **state)
+static int open_sample(void **)
 {
 	const struct keyspace_options newest = { .revision = 0 };
 	struct err e = ERR_INIT;
 
-	(void)state;
 	if (tree_open(&tree, dbfile_load("snap-3.5.30"), &e) < 0)
 		return -1;
 	return keyspace_open(&keys, &tree, &newest, &e);
 }
 
-static int close_sample(void **state)
+static int close_sample(void **)
 {
 	int fd = tree.fd;
 
-	(void)state;
 	keyspace_close(&keys);
 	tree_close(&tree);
 	return close(fd);
@@ -52,9 +50,8 @@ static bool changes(unsigned number, const void *message, size_t len)
 
 enum { PUT = 4, DELETE = 5, TXN = 6, COMPACT = 7, GRANT = 8, REVOKE = 9 };
 
-static void simple_requests(void **state)
+static void simple_requests(void **)
 {
-	(void)state;
 	assert_true(CHANGES(PUT, "\12\1k"));
 	assert_true(CHANGES(1100, "\12\4root"));        /* add a user */
 	assert_false(CHANGES(1102, "\12\4root"));       /* read one */
@@ -66,9 +63,8 @@ static void simple_requests(void **state)
 	assert_false(request_changes_data("\10\1\22\3PUT\42\1v", 10, &keys));
 }
 
-static void deletions_count_when_they_match(void **state)
+static void deletions_count_when_they_match(void **)
 {
-	(void)state;
 	assert_true(CHANGES(DELETE, "\12\3foo"));
 	assert_false(CHANGES(DELETE, "\12\2fo"));
 	assert_true(CHANGES(DELETE, "\12\1f\22\1g"));
@@ -77,12 +73,11 @@ static void deletions_count_when_they_match(void **state)
 	assert_false(CHANGES(DELETE, "\12\1u\22\1\0"));
 }
 
-static void revocations_count_when_keys_use_the_lease(void **state)
+static void revocations_count_when_keys_use_the_lease(void **)
 {
 	struct buf b = BUF_INIT(BUF_MAX_LINE);
 	struct record leased;
 
-	(void)state;
 	keyspace_get(&keys, keyspace_find(&keys, "leased", 6), &leased);
 	protobuf_put_u64(&b, 1, (uint64_t)leased.lease);
 	assert_true(changes(REVOKE, b.data, b.len));
@@ -97,9 +92,8 @@ static void revocations_count_when_keys_use_the_lease(void **state)
 #define ELSE_PUT "\32\5\22\3\12\1k"
 #define ELSE_GET "\32\5\12\3\12\1k"
 
-static void transactions_count_by_the_branch_they_take(void **state)
+static void transactions_count_by_the_branch_they_take(void **)
 {
-	(void)state;
 	assert_true(CHANGES(TXN, IF_MOD_OF_FOO("\0", "\3") THEN_PUT ELSE_GET));
 	assert_false(CHANGES(TXN, IF_MOD_OF_FOO("\0", "\2") THEN_PUT ELSE_GET));
 	assert_true(CHANGES(TXN, IF_MOD_OF_FOO("\0", "\2") ELSE_PUT));

@@ -35,12 +35,11 @@ static uint32_t next_random(uint64_t *x)
 
 /* A history: each key is put a few times and sometimes deleted; two rows in
  * each revision. */
-static int make_history(void **state)
+static int make_history(void **)
 {
 	uint32_t *versions = calloc(KEYS, sizeof(*versions));
 	uint64_t x = 1;
 
-	(void)state;
 	all = calloc(ROWS, sizeof(*all));
 	key_of = calloc(ROWS, sizeof(*key_of));
 	if (versions == NULL || all == NULL || key_of == NULL) {
@@ -66,9 +65,8 @@ static int make_history(void **state)
 	return 0;
 }
 
-static int drop_history(void **state)
+static int drop_history(void **)
 {
-	(void)state;
 	free(all);
 	free(key_of);
 	return 0;
@@ -195,19 +193,18 @@ static void compare(uint32_t runs, struct check_errors *f)
 	row_index_close(&r);
 }
 
-static void hash_matches_the_reference(void **state)
+static void hash_matches_the_reference(void **)
 {
 	static const uint32_t runs[] = { 1, 2, 3, 50, RUNS };
 	struct check_errors f = CHECK_ERRORS_INIT;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(runs); i++)
 		compare(runs[i], &f);
 	assert_int_equal(f.count, 0);
 	check_errors_close(&f);
 }
 
-static void no_rows_are_fine(void **state)
+static void no_rows_are_fine(void **)
 {
 	struct check_errors f = CHECK_ERRORS_INIT;
 	struct row_index r = ROW_INDEX_INIT;
@@ -215,7 +212,6 @@ static void no_rows_are_fine(void **state)
 	struct err e = ERR_INIT;
 	uint32_t hash = 0;
 
-	(void)state;
 	assert_int_equal(row_index_open(&r, "/tmp", &e), 0);
 	assert_int_equal(row_index_finish(&r, &sum, &f, &e), 0);
 	assert_int_equal(sum.rows, 0);
@@ -249,9 +245,8 @@ static void check_rows(const struct row rows[3], const char *said)
 	row_index_close(&r);
 }
 
-static void detects_bad_revisions_and_versions(void **state)
+static void detects_bad_revisions_and_versions(void **)
 {
-	(void)state;
 	check_rows((struct row[]){ { .main = 2, .version = 1 },
 	                      { .main = 3, .version = 2 },
 	                      { .main = 3, .sub = 1, .version = 3 } }, "");
@@ -282,14 +277,13 @@ static void detects_bad_revisions_and_versions(void **state)
 	      "bucket 'key': revision 3.9 does not come after 4.0\n");
 }
 
-static void reports_the_spill_directory(void **state)
+static void reports_the_spill_directory(void **)
 {
 	struct row_index r = ROW_INDEX_INIT;
 	struct err e = ERR_INIT;
 	struct row row = { .main = 1 };
 	int rc = 0;
 
-	(void)state;
 	assert_int_equal(row_index_open(&r, "/nonexistent", &e), 0);
 	for (uint32_t i = 0; rc == 0 && i < ROWS; i++)
 		rc = row_index_add(&r, &row, &e);

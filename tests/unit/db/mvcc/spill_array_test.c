@@ -8,12 +8,11 @@
 #include "db/mvcc/spill_array.h"
 
 /* Small and large arrays both start zeroed and never move. */
-static void grows_in_place(void **state)
+static void grows_in_place(void **)
 {
 	static const size_t sizes[] = {0, 1000,
 	                               3 * (size_t)SPILL_ARRAY_IN_MEMORY};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(sizes); i++) {
 		struct spill_array b = SPILL_ARRAY_INIT;
 		struct err e = ERR_INIT;

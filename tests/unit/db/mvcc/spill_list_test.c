@@ -13,7 +13,7 @@ struct item {
 };
 
 /* The array moves to a file, and then twice to a larger one. */
-static void keeps_its_items_when_it_moves(void **state)
+static void keeps_its_items_when_it_moves(void **)
 {
 	const size_t total = 3 * (SPILL_LIST_IN_MEMORY / sizeof(struct item));
 	struct spill_array *spill = NULL;
@@ -21,7 +21,6 @@ static void keeps_its_items_when_it_moves(void **state)
 	struct err e = ERR_INIT;
 	size_t capacity = 0;
 
-	(void)state;
 	for (size_t n = 0; n < total; n++) {
 		list = spill_list_grow(list, n, &capacity, sizeof(*list),
 		                       &spill, &e);

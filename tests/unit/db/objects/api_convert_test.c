@@ -26,9 +26,8 @@ static void check(const char *old, unsigned minor, const char *want)
 	buf_close(&text);
 }
 
-static void definitions_become_version_1(void **state)
+static void definitions_become_version_1(void **)
 {
-	(void)state;
 	check("{\"apiVersion\":\"apiextensions.k8s.io/v1beta1\","
 	      "\"kind\":\"CustomResourceDefinition\",\"metadata\":{},\"spec\":{"
 	      "\"group\":\"g\",\"version\":\"v1\","
@@ -62,7 +61,7 @@ static void definitions_become_version_1(void **state)
 	      "\"x-kubernetes-preserve-unknown-fields\":true}}}]}}");
 }
 
-static void ingresses_name_their_services(void **state)
+static void ingresses_name_their_services(void **)
 {
 	static const char old[] =
 		"{\"apiVersion\":\"extensions/v1beta1\",\"kind\":\"Ingress\","
@@ -74,7 +73,6 @@ static void ingresses_name_their_services(void **state)
 		"\"servicePort\":\"web\"}}]}},"
 		"{\"host\":\"i\"}]}}";
 
-	(void)state;
 	check(old, 18, "");
 	check(old, 19,
 	      "{\"apiVersion\":\"networking.k8s.io/v1\",\"kind\":\"Ingress\","
@@ -86,9 +84,8 @@ static void ingresses_name_their_services(void **state)
 	      "\"name\":\"web\"}}}}]}},{\"host\":\"i\"}]}}");
 }
 
-static void others_get_their_version(void **state)
+static void others_get_their_version(void **)
 {
-	(void)state;
 	check("{\"apiVersion\":\"policy/v1beta1\","
 	      "\"kind\":\"PodDisruptionBudget\","
 	      "\"spec\":{\"selector\":{},\"maxUnavailable\":1}}", 0,
@@ -108,9 +105,8 @@ static void others_get_their_version(void **state)
 	check("[]", 0, "");
 }
 
-static void devices_and_priorities_are_rewritten(void **state)
+static void devices_and_priorities_are_rewritten(void **)
 {
-	(void)state;
 	check("{\"apiVersion\":\"resource.k8s.io/v1beta1\","
 	      "\"kind\":\"ResourceClaimTemplate\",\"spec\":{\"spec\":{"
 	      "\"devices\":{\"requests\":[{\"name\":\"a\","
@@ -137,11 +133,10 @@ static void devices_and_priorities_are_rewritten(void **state)
 	"\"type\":\"Limited\",\"limited\":{\"" shares "\":5}}}"
 
 /* These kinds have had a different version in each server release. */
-static void picks_the_newest_served_version(void **state)
+static void picks_the_newest_served_version(void **)
 {
 	static const char old[] = LEVEL("v1beta1", "assuredConcurrencyShares");
 
-	(void)state;
 	check(old, 22, "");
 	check(old, 25, LEVEL("v1beta2", "assuredConcurrencyShares"));
 	check(old, 26, LEVEL("v1beta3", "nominalConcurrencyShares"));
@@ -152,11 +147,10 @@ static void picks_the_newest_served_version(void **state)
 	      "\"kind\":\"FlowSchema\"}");
 }
 
-static void new_kinds_wait_for_their_own_version(void **state)
+static void new_kinds_wait_for_their_own_version(void **)
 {
 #define POLICY(version) "{\"apiVersion\":\"admissionregistration.k8s.io/" \
 	version "\",\"kind\":\"MutatingAdmissionPolicy\"}"
-	(void)state;
 	check(POLICY("v1alpha1"), 33, "");
 	check(POLICY("v1alpha1"), 34, POLICY("v1beta1"));
 	check(POLICY("v1beta1"), 35, "");
@@ -209,7 +203,7 @@ static void check_contains(const char *old, const char *part)
 	"{'name':'b','deviceClassName':'','firstAvailable':[{'name':'c'}]}]}"
 
 /* Add a field to each object of each sample in turn. */
-static void unknown_fields_are_copied_at_every_level(void **state)
+static void unknown_fields_are_copied_at_every_level(void **)
 {
 	static const char *const samples[] = {
 		CRD("'version':'v1','validation':" SCHEMA "," PER_VERSION ","
@@ -233,7 +227,6 @@ static void unknown_fields_are_copied_at_every_level(void **state)
 	};
 	char old[1000];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(samples); i++)
 		for (const char *at = samples[i];
 		     (at = strchr(at, '{')) != NULL;) {
@@ -244,9 +237,8 @@ static void unknown_fields_are_copied_at_every_level(void **state)
 		}
 }
 
-static void selectable_fields_move_into_each_version(void **state)
+static void selectable_fields_move_into_each_version(void **)
 {
-	(void)state;
 	check_contains(CRD("'selectableFields':[1],'validation':{},"
 	                   "'preserveUnknownFields':false,"
 	                   "'versions':[{'name':'a'},{'name':'b'}]"),
@@ -255,10 +247,9 @@ static void selectable_fields_move_into_each_version(void **state)
 	               "{'name':'b','schema':{},'selectableFields':[1]}]}");
 }
 
-static void old_definitions_preserve_nested_fields(void **state)
+static void old_definitions_preserve_nested_fields(void **)
 {
 #define KEEP "'x-kubernetes-preserve-unknown-fields':true"
-	(void)state;
 	check_contains(CRD("'version':'v1','validation':{'openAPIV3Schema':{"
 	                   "'properties':{'metadata':{'type':'object'},"
 	                   "'a':{'type':'array','items':{'type':'object'}},"
@@ -270,9 +261,8 @@ static void old_definitions_preserve_nested_fields(void **state)
 	               "'c':{'type':'string'}},'type':'object'," KEEP "}");
 }
 
-static void a_request_with_alternatives_is_not_exact(void **state)
+static void a_request_with_alternatives_is_not_exact(void **)
 {
-	(void)state;
 	check_contains(DEVICES("ResourceClaim", REQUESTS),
 	               "{'name':'b','firstAvailable':[{'name':'c'}]}");
 }

@@ -21,13 +21,12 @@ static bool finds(const char *text, const char *name, const char *value)
 	       strncmp(found.at, value, strlen(value)) == 0;
 }
 
-static void members_are_found(void **state)
+static void members_are_found(void **)
 {
 	static const char text[] = " {\"a\" : [1, {\"b\": \"]}\\\"\"}], "
 		"\"b\":\n"
 		"{\"c\": \"x\\\\\"},\"ab\":true , \"d\": \"\\u007d\"}";
 
-	(void)state;
 	assert_true(finds(text, "a", "[1, {\"b\": \"]}\\\"\"}],"));
 	assert_true(finds(text, "b", "{\"c\": \"x\\\\\"},"));
 	assert_true(finds(text, "ab", "true "));
@@ -36,26 +35,24 @@ static void members_are_found(void **state)
 	assert_false(finds(text, "", ""));
 }
 
-static void non_objects_have_no_members(void **state)
+static void non_objects_have_no_members(void **)
 {
 	static const char *const none[] = {
 		"", " ", "{", "{}", "[]", "{\"", "{\"a", "{\"a\"", "{\"a\":",
 		"{\"a\" 1}", "{\"a\": \"\\", "{\"a\": {", "{a: 1}", "\"a\"",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(none); i++)
 		assert_false(finds(none[i], "b", ""));
 }
 
-static void items_are_found(void **state)
+static void items_are_found(void **)
 {
 	static const char text[] = " [ {\"a\": [1]}, \"]\" ,3 ] ,";
 	struct json_peek_walk w = {.value =
 	                                   json_peek_bytes(text, strlen(text))};
 	struct json_peek one;
 
-	(void)state;
 	assert_true(json_peek_next_item(&w));
 	one = json_peek_value(w.value);
 	assert_int_equal(one.end - one.at, strlen("{\"a\": [1]}"));
@@ -67,11 +64,10 @@ static void items_are_found(void **state)
 	assert_string_equal(json_peek_end(&w), " ,");
 }
 
-static void truncated_list_has_no_end(void **state)
+static void truncated_list_has_no_end(void **)
 {
 	static const char text[] = "[{\"a\": 1}, {\"b\": 2}]";
 
-	(void)state;
 	for (size_t len = 0; len <= strlen(text); len++) {
 		struct json_peek_walk w = {.value = json_peek_bytes(text, len)};
 
@@ -82,11 +78,10 @@ static void truncated_list_has_no_end(void **state)
 	}
 }
 
-static void long_text_is_truncated(void **state)
+static void long_text_is_truncated(void **)
 {
 	char out[4];
 
-	(void)state;
 	json_peek_text(json_peek_bytes("\"abcdef\"", 8), out, sizeof(out));
 	assert_string_equal(out, "abc");
 	json_peek_text(json_peek_bytes("12", 2), out, sizeof(out));

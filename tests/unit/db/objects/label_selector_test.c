@@ -8,7 +8,7 @@
 
 #include "db/objects/label_selector.h"
 
-static void each_operator_selects_as_in_kubectl(void **state)
+static void each_operator_selects_as_in_kubectl(void **)
 {
 	static const char text[] = "{\"app\":\"web\",\"a.io/b\":\"\"}";
 	static const char *const matching[] = {
@@ -24,7 +24,6 @@ static void each_operator_selects_as_in_kubectl(void **state)
 	struct err e = ERR_INIT;
 	struct json *labels;
 
-	(void)state;
 	assert_int_equal(json_parse(&labels, text, strlen(text), 100, &e), 0);
 	for (size_t i = 0; i < COUNT(matching); i++)
 		if (!label_selector_matches(matching[i], labels))
@@ -36,7 +35,7 @@ static void each_operator_selects_as_in_kubectl(void **state)
 	json_free(labels);
 }
 
-static void invalid_selectors_are_refused(void **state)
+static void invalid_selectors_are_refused(void **)
 {
 	static const char *const all[] = {
 		"", ",", "app=web,", "=web", "app=a b", "app in web",
@@ -44,7 +43,6 @@ static void invalid_selectors_are_refused(void **state)
 		"!app=web", "app>1", "app:web", "app=web;x", "app inside (a)",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(all); i++) {
 		struct err e = ERR_INIT;
 

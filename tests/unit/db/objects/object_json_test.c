@@ -68,7 +68,7 @@ static void compare(const struct proto_schema *t, const char *name,
 	buf_close(&yaml);
 }
 
-static void objects_are_printed_as_kubernetes_does(void **state)
+static void objects_are_printed_as_kubernetes_does(void **)
 {
 	struct archive *a = archive_read_new();
 	struct archive_entry *en;
@@ -77,7 +77,6 @@ static void objects_are_printed_as_kubernetes_does(void **state)
 	struct upstream upstream = { .json = NULL };
 	size_t seen = 0, len;
 
-	(void)state;
 	assert_int_equal(proto_schema_open(&t, &e), 0);
 	archive_read_support_filter_all(a);
 	archive_read_support_format_tar(a);
@@ -134,12 +133,11 @@ static void check_lost(const struct proto_schema *t, const void *in, size_t len,
 	buf_close(&pod);
 }
 
-static void reports_non_empty_unknown_fields(void **state)
+static void reports_non_empty_unknown_fields(void **)
 {
 	struct proto_schema t = PROTO_SCHEMA_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(proto_schema_open(&t, &e), 0);
 	/* Field 99 as a number, a string and a message; 12 is lifecycle. */
 	check_lost(&t, "\x98\x06\x05", 3, "spec.containers[1]: field 99\n");
@@ -154,7 +152,7 @@ static void reports_non_empty_unknown_fields(void **state)
 	proto_schema_close(&t);
 }
 
-static void hides_the_values_of_secrets_stored_as_json(void **state)
+static void hides_the_values_of_secrets_stored_as_json(void **)
 {
 	static const char stored[] =
 		"{\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"metadata\":{"
@@ -170,7 +168,6 @@ static void hides_the_values_of_secrets_stored_as_json(void **state)
 		"\"stringData\":{\"q\":\"(4 bytes)\"},\"immutable\":true}";
 	struct object o;
 
-	(void)state;
 	object_read(&o, stored, strlen(stored));
 	for (int shown = 0; shown < 2; shown++) {
 		struct object_print p = { .secrets = shown };
@@ -186,7 +183,7 @@ static void hides_the_values_of_secrets_stored_as_json(void **state)
 	}
 }
 
-static void omits_only_the_objects_own_managed_fields(void **state)
+static void omits_only_the_objects_own_managed_fields(void **)
 {
 	static const char stored[] =
 		"{\"apiVersion\":\"v1\",\"kind\":\"Boat\",\"spec\":{"
@@ -198,7 +195,6 @@ static void omits_only_the_objects_own_managed_fields(void **state)
 	struct json *j = NULL;
 	struct object o;
 
-	(void)state;
 	for (size_t len = 40; len < strlen(stored); len++) {
 		object_read(&o, stored, len);
 		assert_int_equal(object_json_parse(&o, &p, &j, &e), -1);

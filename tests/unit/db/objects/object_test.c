@@ -19,25 +19,23 @@ static void assert_controller(const char *value, size_t len, const char *uid)
 	assert_string_equal(meta.controller, uid);
 }
 
-static void controller_is_found_in_json(void **state)
+static void controller_is_found_in_json(void **)
 {
 	static const char owned[] = POD "\"metadata\":{\"ownerReferences\":["
 		"{\"controller\":true,\"uid\":\"a\"},"
 		"{\"controller\":false,\"uid\":\"b\"},{\"uid\":\"c\"}]}}";
 	static const char bare[] = POD "\"metadata\":{\"uid\":\"a\"}}";
 
-	(void)state;
 	assert_controller(owned, sizeof(owned) - 1, "a");
 	assert_controller(bare, sizeof(bare) - 1, "");
 }
 
-static void controller_is_found_in_protobuf(void **state)
+static void controller_is_found_in_protobuf(void **)
 {
 	static const char owned[] = "k8s\0\x0a\x09\x0a\x02v1\x12\x03Pod"
 		"\x12\x10\x0a\x0e"
 		"\x6a\x05\x22\x01x\x30\x01" "\x6a\x05\x22\x01y\x30\x00";
 
-	(void)state;
 	assert_controller(owned, sizeof(owned) - 1, "x");
 }
 

@@ -16,7 +16,7 @@
 #define BITMAP "k8s\0\n\25\n\2v1\22\17RangeAllocation\22"
 #define VALUE(literal) literal, sizeof(literal) - 1
 
-static void only_a_broken_format_is_damage(void **state)
+static void only_a_broken_format_is_damage(void **)
 {
 	static const struct {
 		const char *value;
@@ -36,7 +36,6 @@ static void only_a_broken_format_is_damage(void **state)
 		{ VALUE("k8s:enc:aescbc:v1:k:xyz\0\0"), false, false },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		if (object_zeros_are_damage(cases[i].value, cases[i].len) !=
 		    cases[i].is_damage ||

@@ -10,7 +10,7 @@
 #include "db/objects/resource_key.h"
 #include "util/base/macro.h"
 
-static void keys_are_objects(void **state)
+static void keys_are_objects(void **)
 {
 	static const char *const cases[][4] = {
 		{ "/registry/deployments/shop/web", "deployments", "shop",
@@ -48,7 +48,6 @@ static void keys_are_objects(void **state)
 	};
 	struct resource_key n;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_true(resource_key_parse(&n, cases[i][0],
 		                               strlen(cases[i][0])));
@@ -61,7 +60,7 @@ static void keys_are_objects(void **state)
 			fail_msg("'%s' was taken", none[i]);
 }
 
-static void words_mean_resources(void **state)
+static void words_mean_resources(void **)
 {
 	static const char *const good[][2] = {
 		{ "deploy", "deployments" }, { "deployment", "deployments" },
@@ -82,7 +81,6 @@ static void words_mean_resources(void **state)
 		{ "settings.example.org", "settings.management.cattle.io" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(good); i++)
 		if (!resource_key_matches(good[i][0], good[i][1]))
 			fail_msg("'%s' is not %s", good[i][0], good[i][1]);

@@ -50,14 +50,13 @@ static const struct initial_cluster_one *self_of(
 	return NULL;
 }
 
-static void one_member_byte_for_byte(void **state)
+static void one_member_byte_for_byte(void **)
 {
 	struct initial_cluster m;
 	struct buf b = BUF_INIT(BOOTSTRAP_MAX);
 	struct err e = ERR_INIT;
 	char hex[1024];
 
-	(void)state;
 	setup(&m, "m1=http://127.0.0.1:22001", "tok");
 	assert_int_equal(bootstrap_wal(&m, &m.list[0], &b, &e), 0);
 	assert_int_equal(b.len, 280);
@@ -81,14 +80,13 @@ static size_t slurp(const char *name, char *out, size_t size)
 	return n;
 }
 
-static void three_members_byte_for_byte(void **state)
+static void three_members_byte_for_byte(void **)
 {
 	static char want[1024];
 	struct initial_cluster m;
 	struct buf b = BUF_INIT(BOOTSTRAP_MAX);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	setup(&m, THREE, "etcd-cluster");
 	assert_int_equal(bootstrap_wal(&m, self_of(&m, "etcd-b"), &b, &e), 0);
 	assert_int_equal(slurp("tri-3.5.30.wal-head1024", want, 1024), 1024);
@@ -100,7 +98,7 @@ static void three_members_byte_for_byte(void **state)
 	initial_cluster_close(&m);
 }
 
-static void reads_what_etcd_wrote(void **state)
+static void reads_what_etcd_wrote(void **)
 {
 	static const struct { unsigned type; uint32_t crc; uint64_t at; }
 	want[] = {
@@ -116,7 +114,6 @@ static void reads_what_etcd_wrote(void **state)
 	bool found = true;
 	int fd = open("tests/data/etcd/tri-3.4.23.wal-head1024", O_RDONLY);
 
-	(void)state;
 	assert_true(fd >= 0);
 	wal_in_open(&w, fd, 0);
 	for (size_t i = 0; i < COUNT(want); i++) {
@@ -152,11 +149,10 @@ static const char *read_wal(const void *data, size_t len, uint32_t crc)
 	return text;
 }
 
-static void reports_wal_damage(void **state)
+static void reports_wal_damage(void **)
 {
 	unsigned char wal[280], b[280];
 
-	(void)state;
 	assert_true(digest_unhex(one_wal, wal, sizeof(wal)));
 	assert_string_equal(read_wal(wal, 280, 0), "");
 	assert_string_equal(read_wal(wal, 240, 0), "");
@@ -190,7 +186,7 @@ static void reports_wal_damage(void **state)
 	}
 }
 
-static void snapshot_as_etcd_reads_it(void **state)
+static void snapshot_as_etcd_reads_it(void **)
 {
 	static char want[8192];
 	struct initial_cluster m;
@@ -200,7 +196,6 @@ static void snapshot_as_etcd_reads_it(void **state)
 	size_t n = slurp("tri-3.5.30.snap", want, sizeof(want));
 	char name[SNAPFILE_NAME_LEN + 1];
 
-	(void)state;
 	setup(&m, THREE, "etcd-cluster");
 	assert_int_equal(bootstrap_snap(&m, &b, &e), 0);
 	assert_int_equal(snapfile_read(&mine, b.data, b.len, &e), 0);
@@ -238,7 +233,7 @@ static int file_of(const struct buf *b)
 	return fd;
 }
 
-static void reads_back(void **state)
+static void reads_back(void **)
 {
 	struct initial_cluster m, other;
 	struct buf wal = BUF_INIT(BOOTSTRAP_MAX);
@@ -246,7 +241,6 @@ static void reads_back(void **state)
 	struct err e = ERR_INIT;
 	int wal_fd, snap_fd;
 
-	(void)state;
 	setup(&m, THREE, "one");
 	setup(&other, THREE, "two");
 	assert_int_equal(bootstrap_wal(&m, &m.list[1], &wal, &e), 0);
@@ -275,11 +269,10 @@ static void reads_back(void **state)
 	initial_cluster_close(&other);
 }
 
-static void names_segments(void **state)
+static void names_segments(void **)
 {
 	char name[WAL_NAME_LEN + 1];
 
-	(void)state;
 	wal_name(1, 0xabc, name);
 	assert_string_equal(name, "0000000000000001-0000000000000abc.wal");
 }

@@ -37,9 +37,8 @@ static const struct {
 	  0x0fde9dd315b6d0b2, 0x07bf295af7743bf7 },
 };
 
-static void ids_match_etcd(void **state)
+static void ids_match_etcd(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(known); i++) {
 		struct initial_cluster m = INITIAL_CLUSTER_INIT;
 		const struct initial_cluster_one *one = NULL;
@@ -58,7 +57,7 @@ static void ids_match_etcd(void **state)
 	}
 }
 
-static void refuses_what_etcd_refuses(void **state)
+static void refuses_what_etcd_refuses(void **)
 {
 	static const struct { const char *cluster, *why; } bad[] = {
 		{ "", "no members are listed" },
@@ -87,7 +86,6 @@ static void refuses_what_etcd_refuses(void **state)
 		{ "a=http://h:1,b=http://h:1", "duplicate URL 'http://h:1'" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		struct initial_cluster m = INITIAL_CLUSTER_INIT;
 		struct err e = ERR_INIT;
@@ -101,13 +99,12 @@ static void refuses_what_etcd_refuses(void **state)
 	}
 }
 
-static void finds_the_local_member(void **state)
+static void finds_the_local_member(void **)
 {
 	struct initial_cluster m = INITIAL_CLUSTER_INIT;
 	const struct initial_cluster_one *one = NULL;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(initial_cluster_parse(&m,
 	                                       "a=http://[::1]:1,a=http://h:2,"
 	                                       "b=http://h:3",
@@ -147,13 +144,12 @@ static void finds_the_local_member(void **state)
 	initial_cluster_close(&m);
 }
 
-static void writes_json_as_etcd(void **state)
+static void writes_json_as_etcd(void **)
 {
 	struct initial_cluster m = INITIAL_CLUSTER_INIT;
 	struct buf b = BUF_INIT(INITIAL_CLUSTER_JSON_MAX);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(initial_cluster_parse(&m,
 	                                       "m<1>\"\\\xe2\x80\xa8\xc3\xa9="
 	                                       "http://127.0.0.1:22001",

@@ -35,9 +35,8 @@ static void read_log(struct raft_log *log, uint64_t commit)
 	buf_close(&b);
 }
 
-static void it_ends_at_its_snapshot_whatever_is_committed(void **state)
+static void it_ends_at_its_snapshot_whatever_is_committed(void **)
 {
-	(void)state;
 	for (uint64_t commit = INDEX - 1; commit <= INDEX + 1; commit++) {
 		struct raft_log log = RAFT_LOG_INIT;
 

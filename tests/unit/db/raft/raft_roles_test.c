@@ -35,26 +35,24 @@ static bool is_removed(const struct raft_roles *r, uint64_t first,
 	return raft_roles_is_removed(r, &log, id, index);
 }
 
-static void test_a_removal_in_the_wal_counts_from_its_index(void **state)
+static void test_a_removal_in_the_wal_counts_from_its_index(void **)
 {
 	const struct raft_roles r = { .snapshot = {
 		.index = 8, .voters = { SURVIVOR, PEER }, .n_voters = 2,
 	} };
 
-	(void)state;
 	assert_true(is_removed(&r, 9, remove_peer, PEER, 11));
 	assert_false(is_removed(&r, 9, remove_peer, PEER, 10));
 	assert_false(is_removed(&r, 9, remove_peer, SURVIVOR, 12));
 	assert_false(is_removed(&r, 9, NULL, PEER, 12));
 }
 
-static void test_a_snapshot_shows_a_purged_removal(void **state)
+static void test_a_snapshot_shows_a_purged_removal(void **)
 {
 	const struct raft_roles r = { .snapshot = {
 		.index = 8, .voters = { SURVIVOR }, .n_voters = 1,
 	} };
 
-	(void)state;
 	assert_true(is_removed(&r, 9, NULL, PEER, 12));
 	assert_false(is_removed(&r, 9, NULL, SURVIVOR, 12));
 	/* The member has joined since, or may have joined in a gap. */
@@ -64,15 +62,14 @@ static void test_a_snapshot_shows_a_purged_removal(void **state)
 	assert_false(is_removed(&r, 1, NULL, PEER, 7));
 }
 
-static void test_nothing_is_removed_without_evidence(void **state)
+static void test_nothing_is_removed_without_evidence(void **)
 {
 	const struct raft_roles none = { .snapshot = { .index = 0 } };
 
-	(void)state;
 	assert_false(is_removed(&none, 1, NULL, PEER, 12));
 }
 
-static void test_voters_are_counted_only_without_later_changes(void **state)
+static void test_voters_are_counted_only_without_later_changes(void **)
 {
 	struct raft_roles r = { .snapshot = { .index = 8, .n_voters = 1 } };
 	struct raft_log_entry entries[] = { { .index = 9 }, { .index = 10 } };
@@ -80,7 +77,6 @@ static void test_voters_are_counted_only_without_later_changes(void **state)
 		.entries = entries, .count = 2, .last_index = 10,
 	};
 
-	(void)state;
 	assert_int_equal(raft_roles_count(&r, &log), 1);
 	r.snapshot.index = 7;
 	assert_int_equal(raft_roles_count(&r, &log), 0);

@@ -17,13 +17,12 @@ static struct buf log_bytes = BUF_INIT(1 << 20);
 static size_t offsets[ENTRIES + 2];     /* of each entry, then of the end */
 static unsigned delivered;
 
-static int write_log(void **state)
+static int write_log(void **)
 {
 	struct buf entry = BUF_INIT(2 * REQUEST);
 	unsigned char request[REQUEST];
 	struct wal_out w;
 
-	(void)state;
 	(void)memset(request, 'x', sizeof(request));
 	buf_clear(&log_bytes);
 	wal_begin(&w, &log_bytes, 0);
@@ -40,18 +39,15 @@ static int write_log(void **state)
 	return log_bytes.failed;
 }
 
-static int free_log(void **state)
+static int free_log(void **)
 {
-	(void)state;
 	buf_close(&log_bytes);
 	log_bytes = (struct buf)BUF_INIT(1 << 20);
 	return 0;
 }
 
-static int count(void *arg, const struct wal_tail_entry *entry, struct err *e)
+static int count(void *, const struct wal_tail_entry *entry, struct err *)
 {
-	(void)arg;
-	(void)e;
 	assert_int_equal(entry->len, REQUEST);
 	delivered++;
 	return 0;
@@ -72,22 +68,20 @@ static struct wal_tail read_after(uint64_t index, off_t file_size)
 	return t;
 }
 
-static void an_intact_log_has_no_damage(void **state)
+static void an_intact_log_has_no_damage(void **)
 {
 	struct wal_tail t = read_after(15, PREALLOCATED);
 
-	(void)state;
 	assert_int_equal(delivered, 5);
 	assert_int_equal(t.last_index, ENTRIES);
 	assert_false(t.has_gap || t.damaged_end);
 }
 
-static void a_torn_last_record_is_not_damage(void **state)
+static void a_torn_last_record_is_not_damage(void **)
 {
 	const size_t sector = (offsets[ENTRIES] + 8) / 512 * 512 + 512;
 	struct wal_tail t;
 
-	(void)state;
 	(void)memset(log_bytes.data + sector, 0, log_bytes.len - sector);
 	t = read_after(15, PREALLOCATED);
 	assert_int_equal(delivered, 4);
@@ -115,12 +109,11 @@ static void records_inside_a_torn_record_are_not_read(void **state)
 }
 
 /* etcd preallocates a segment, so only its last write can extend the file. */
-static void a_cut_file_is_damage_unless_it_was_full(void **state)
+static void a_cut_file_is_damage_unless_it_was_full(void **)
 {
 	static const unsigned char padding[1 << 20];
 	struct wal_out w;
 
-	(void)state;
 	assert_true(read_after(15, (off_t)log_bytes.len - 20).damaged_end);
 	assert_int_equal(delivered, 4);
 	buf_clear(&log_bytes);
@@ -132,25 +125,22 @@ static void a_cut_file_is_damage_unless_it_was_full(void **state)
 	assert_false(read_after(0, (off_t)log_bytes.len - 20).damaged_end);
 }
 
-static void a_changed_last_record_is_damage(void **state)
+static void a_changed_last_record_is_damage(void **)
 {
-	(void)state;
 	log_bytes.data[offsets[ENTRIES] + 100] ^= 1;
 	assert_true(read_after(ENTRIES - 1, PREALLOCATED).damaged_end);
 }
 
-static void an_empty_segment_is_damage(void **state)
+static void an_empty_segment_is_damage(void **)
 {
-	(void)state;
 	assert_true(read_after(0, 0).damaged_end);
 }
 
 /* A zeroed length field looks like the end of the log. */
-static void reading_resumes_after_a_zeroed_block(void **state)
+static void reading_resumes_after_a_zeroed_block(void **)
 {
 	struct wal_tail t;
 
-	(void)state;
 	(void)memset(log_bytes.data + offsets[5], 0, 4096);
 	t = read_after(15, PREALLOCATED);
 	assert_int_equal(delivered, 5);
@@ -159,9 +149,8 @@ static void reading_resumes_after_a_zeroed_block(void **state)
 }
 
 /* No modification causes an entry to be missed silently. */
-static void no_flipped_bit_hides_an_entry(void **state)
+static void no_flipped_bit_hides_an_entry(void **)
 {
-	(void)state;
 	for (size_t bit = 0; bit < 8 * 24; bit++) {
 		char *byte = &log_bytes.data[offsets[17] + bit / 8];
 		struct wal_tail t;

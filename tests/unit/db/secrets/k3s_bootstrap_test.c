@@ -19,7 +19,7 @@ static const char value[] = "00112233aabbccdd:"
 	"cQYfqxiErpYXN9PR1SoyTp94YJYuLfzdHrAyEs8O5xIuxmcDZqgPTilhQ91A3tLAQx4i"
 	"wToEzu4=";
 
-static void finds_the_password(void **state)
+static void finds_the_password(void **)
 {
 	static const struct {
 		const char *token, *password;   /* NULL: invalid */
@@ -38,7 +38,6 @@ static void finds_the_password(void **state)
 		{ " \n", NULL },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct k3s_bootstrap_token t;
 		struct err e = ERR_INIT;
@@ -65,12 +64,11 @@ static void expect_file(const struct buf *plain, const char *name,
 	buf_close(&file);
 }
 
-static void reads_both_formats(void **state)
+static void reads_both_formats(void **)
 {
 	struct buf plain = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(k3s_bootstrap_decrypt("password", value, strlen(value),
 	                                       &plain, &e), 0);
 	expect_file(&plain, K3S_BOOTSTRAP_ENCRYPTION, "keys");
@@ -82,11 +80,10 @@ static void reads_both_formats(void **state)
 	buf_close(&plain);
 }
 
-static void detects_any_damage(void **state)
+static void detects_any_damage(void **)
 {
 	unsigned seed = 64;
 
-	(void)state;
 	for (int i = 0; i < 60; i++) {
 		const size_t at = (size_t)rand_r(&seed) % (sizeof(value) - 2);
 		struct buf plain = BUF_INIT(BUF_MAX_TEXT);

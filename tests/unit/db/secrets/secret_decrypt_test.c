@@ -24,7 +24,7 @@ static size_t bytes(const char *hex, unsigned char *out)
 }
 
 /* The vectors come from the openssl command and Python's cryptography. */
-static void decrypts_aes_vectors(void **state)
+static void decrypts_aes_vectors(void **)
 {
 	static const char name[] = "/registry/secrets/a/b";
 	unsigned char in[200], out[200 + SECRET_DECRYPT_MORE];
@@ -33,7 +33,6 @@ static void decrypts_aes_vectors(void **state)
 	};
 	size_t n;
 
-	(void)state;
 	d.len = bytes("000102030405060708090a0b0c0d0e0f"
 	              "52ef16f77af6aed9157c1ca3d356a2e6"
 	              "398f20c6f5a43c1993bdc8660bcd1e96", in);
@@ -53,13 +52,12 @@ static void decrypts_aes_vectors(void **state)
 }
 
 /* The vector comes from NaCl's test suite. */
-static void decrypts_a_secretbox(void **state)
+static void decrypts_a_secretbox(void **)
 {
 	unsigned char box[24 + 200], first[32], out[200];
 	struct secret_decrypt d = { .data = box };
 	size_t n;
 
-	(void)state;
 	(void)bytes("1b27556473e985d462cd51197a9a46c7"
 	            "6009549eac6474f206c4ee0844f68389", first);
 	d.len = bytes("69696ee955b62b73cd62bda875fc73d68219e0036b7a0b37"

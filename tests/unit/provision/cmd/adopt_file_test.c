@@ -36,9 +36,8 @@ static int adopt(const char *members)
 	return rc;
 }
 
-static void a_variable_from_a_field_of_the_pod_is_kept(void **state)
+static void a_variable_from_a_field_of_the_pod_is_kept(void **)
 {
-	(void)state;
 	assert_int_equal(adopt("\"env\":[{\"name\":\"POD_IP\",\"valueFrom\":{"
 	                       "\"fieldRef\":{\"fieldPath\":\"status.podIP\"}}}"
 	                       "]"), 0);
@@ -46,7 +45,7 @@ static void a_variable_from_a_field_of_the_pod_is_kept(void **state)
 	buf_close(&out);
 }
 
-static void settings_that_would_be_lost_are_refused(void **state)
+static void settings_that_would_be_lost_are_refused(void **)
 {
 	static const char *const cases[][2] = {
 		{ "\"env\":[{\"name\":\"GOMAXPROCS\",\"valueFrom\":"
@@ -56,7 +55,6 @@ static void settings_that_would_be_lost_are_refused(void **state)
 		{ "\"args\":[\"--v=2\"]", "'args'" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_int_equal(adopt(cases[i][0]), -1);
 		assert_int_equal(e.kind, ERR_REFUSED);
@@ -136,9 +134,8 @@ static void expect(int node, const char *service, const char *key,
 #define KEYS "\"--service-account-key-file=/old.pub\"," \
 	"\"--service-account-key-file=/etc/kubernetes/pki/sa.pub\""
 
-static void settings_that_differ_stay_on_their_node(void **state)
+static void settings_that_differ_stay_on_their_node(void **)
 {
-	(void)state;
 	assert_int_equal(adopt_nodes(
 		"\"--bind-address=10.0.0.1\",\"--v=2\"," KEYS END
 		",\"env\":[{\"name\":\"A\",\"value\":\"1\"}]",
@@ -161,9 +158,8 @@ static void settings_that_differ_stay_on_their_node(void **state)
 	buf_close(&out);
 }
 
-static void the_address_of_the_only_node_is_not_shared(void **state)
+static void the_address_of_the_only_node_is_not_shared(void **)
 {
-	(void)state;
 	assert_int_equal(adopt_nodes("\"--bind-address=10.0.0.1\"" END, NULL),
 	                 0);
 	expect(0, "kube-api", "extra_args", "bind-address", NULL);
@@ -171,11 +167,10 @@ static void the_address_of_the_only_node_is_not_shared(void **state)
 	buf_close(&out);
 }
 
-static void only_a_whole_address_makes_a_setting_local(void **state)
+static void only_a_whole_address_makes_a_setting_local(void **)
 {
 	static const char both[] = "\"--api-audiences=10.0.0.1\"" END;
 
-	(void)state;
 	assert_int_equal(adopt_nodes("\"--api-audiences=10.0.0.100\","
 	                             "\"--url=https://10.0.0.1:1\"" END, NULL),
 	                 0);
@@ -186,9 +181,8 @@ static void only_a_whole_address_makes_a_setting_local(void **state)
 	buf_close(&out);
 }
 
-static void common_mounts_are_shared(void **state)
+static void common_mounts_are_shared(void **)
 {
-	(void)state;
 	assert_int_equal(adopt_nodes(
 		"\"--v=2\"" END ",\"volumeMounts\":[" MOUNT("a") "]",
 		"\"--v=2\"" END ",\"volumeMounts\":[" MOUNT("b") ","
@@ -199,9 +193,8 @@ static void common_mounts_are_shared(void **state)
 	buf_close(&out);
 }
 
-static void every_node_is_checked(void **state)
+static void every_node_is_checked(void **)
 {
-	(void)state;
 	assert_int_equal(adopt_nodes("\"--v=2\"" END, "\"--v\",\"2\"" END), -1);
 	assert_non_null(strstr(ERR_TEXT(&e), "'--v'"));
 	assert_int_equal(adopt_nodes("\"--v=2\"" END,

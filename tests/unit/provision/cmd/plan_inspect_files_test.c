@@ -57,11 +57,10 @@ static void expect_error(const char *list, enum err_kind kind, const char *text)
 	plan_inspect_files_clear(hosts, &config);
 }
 
-static void a_file_identifies_its_node(void **state)
+static void a_file_identifies_its_node(void **)
 {
 	char list[300];
 
-	(void)state;
 	write_file("a.json", "kubelet", "--hostname-override=W1");
 	write_file("b.json", "etcd",
 	           "--initial-advertise-peer-urls=https://10.0.0.1:2380");
@@ -79,9 +78,8 @@ static void a_file_identifies_its_node(void **state)
 	expect_error(list, ERR_USAGE, "both describe the node 10.0.0.2");
 }
 
-static void all_json_files_of_a_dir_are_read(void **state)
+static void all_json_files_of_a_dir_are_read(void **)
 {
-	(void)state;
 	assert_int_equal(mkdir(tempdir_path("empty"), 0700), 0);
 	expect_error(tempdir_path("empty"), ERR_MISSING,
 	             "contains no .json files");
@@ -94,14 +92,13 @@ static void all_json_files_of_a_dir_are_read(void **state)
 	expect_error(",", ERR_USAGE, "--running requires a file");
 }
 
-static void the_first_host_with_a_component_is_used(void **state)
+static void the_first_host_with_a_component_is_used(void **)
 {
 	struct observed_container parts[K8S_RELEASE_PARTS];
 	struct plan_host *hosts = NULL;
 	struct err e = ERR_INIT;
 	char list[300];
 
-	(void)state;
 	write_file("m.json", "kubelet", "--hostname-override=m1");
 	write_file("w.json", "kubelet", "--hostname-override=w1");
 	(void)snprintf(list, sizeof(list), "%s/w.json,%s/m.json", tempdir,

@@ -26,17 +26,15 @@ struct cluster {
 
 static struct yaml *file;               /* an empty cluster.yml */
 
-static int read_file(void **state)
+static int read_file(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	return yaml_parse(&file, "cluster.yml", "{}", 2, &e);
 }
 
-static int free_file(void **state)
+static int free_file(void **)
 {
-	(void)state;
 	yaml_free(file);
 	return 0;
 }
@@ -109,31 +107,28 @@ static void expect(const struct cluster *c, const char *want)
 	strvec_clear(&all);
 }
 
-static void a_healthy_cluster_has_no_problems(void **state)
+static void a_healthy_cluster_has_no_problems(void **)
 {
 	struct cluster c;
 
-	(void)state;
 	set_up(&c);
 	expect(&c, "");
 }
 
-static void outdated_custom_files_are_reported(void **state)
+static void outdated_custom_files_are_reported(void **)
 {
 	struct cluster c;
 
-	(void)state;
 	set_up(&c);
 	strvec_add(&c.hosts[1].stale_files, "/etc/keys differs");
 	expect(&c, "10.0.0.2: /etc/keys differs: run...\n");
 	strvec_clear(&c.hosts[1].stale_files);
 }
 
-static void hosts_and_nodes_are_named(void **state)
+static void hosts_and_nodes_are_named(void **)
 {
 	struct cluster c;
 
-	(void)state;
 	set_up(&c);
 	(void)err_set(&c.fleet[0].err, ERR_REMOTE, "10.0.0.1: no way");
 	(void)err_hint(&c.fleet[0].err, "of no use here");
@@ -167,7 +162,7 @@ static void hosts_and_nodes_are_named(void **state)
 	       "through the load balancer: timed out\n");
 }
 
-static void member_problems_are_distinguished(void **state)
+static void member_problems_are_distinguished(void **)
 {
 	char *none[] = { NULL };
 	struct etcd_cluster_member stranger = {
@@ -175,7 +170,6 @@ static void member_problems_are_distinguished(void **state)
 	};
 	struct cluster c;
 
-	(void)state;
 	set_up(&c);
 	c.etcd[0].is.leader_id = 0;
 	c.etcd[0].is.learner = true;
@@ -216,11 +210,10 @@ static void member_problems_are_distinguished(void **state)
 	       "10.0.0.2: etcd does not respond: ...\n");
 }
 
-static void old_snapshots_and_certificates_are_reported(void **state)
+static void old_snapshots_and_certificates_are_reported(void **)
 {
 	struct cluster c;
 
-	(void)state;
 	set_up(&c);
 	/* A snapshot is too old after twice the default interval of 12
 	 * hours. */
@@ -237,11 +230,10 @@ static void old_snapshots_and_certificates_are_reported(void **state)
 	       "cluster.yml: ...\n");
 }
 
-static void unknown_is_not_reported_as_none(void **state)
+static void unknown_is_not_reported_as_none(void **)
 {
 	struct cluster c;
 
-	(void)state;
 	set_up(&c);
 	c.backups.unknown = 1;
 	expect(&c, "snapshots are unknown on 1 of 2 etcd hosts\n");
@@ -266,9 +258,8 @@ static void expect_changes(const char *status, const char *want)
 	json_free(c.hosts[1].daemon);
 }
 
-static void a_lagging_change_log_is_reported(void **state)
+static void a_lagging_change_log_is_reported(void **)
 {
-	(void)state;
 	expect_changes("{\"changes\": {\"late\": false, \"places\": "
 	               "[{\"why\": \"once\"}]}}", "");
 	expect_changes("{\"changes\": {\"late\": true}}",

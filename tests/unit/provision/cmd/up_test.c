@@ -32,7 +32,7 @@ static int report(const struct rollout *r, char out[1024], struct err *e)
 	return rc;
 }
 
-static void the_report_matches_the_outcome(void **state)
+static void the_report_matches_the_outcome(void **)
 {
 	const struct config_node node = { .roles = CONFIG_ETCD };
 	struct fleet_host hosts[2] = {
@@ -43,7 +43,6 @@ static void the_report_matches_the_outcome(void **state)
 	struct err e = ERR_INIT;
 	char out[1024];
 
-	(void)state;
 	assert_int_equal(report(&r, out, &e), 0);
 	assert_string_equal(out,
 	                    "the cluster is up to date; nothing was changed\n");
@@ -68,14 +67,13 @@ static void the_report_matches_the_outcome(void **state)
 	                    33);
 }
 
-static void a_missing_pod_network_gets_a_hint(void **state)
+static void a_missing_pod_network_gets_a_hint(void **)
 {
 	struct session session = { .file = "some/cluster.yml" };
 	struct rollout r = { .session = &session, .wants_network = true };
 	struct err e = ERR_INIT;
 	char out[1024];
 
-	(void)state;
 	assert_int_equal(
 		yaml_parse(&session.c.file, "cluster.yml", "{}", 2, &e), 0);
 	assert_int_equal(report(&r, out, &e), 0);

@@ -33,21 +33,20 @@ static bool needs(const struct apply_step *s, char *resource, const char *name)
 	return result;
 }
 
-static void a_stateful_set_waits_for_its_own_claims(void **state)
+static void a_stateful_set_waits_for_its_own_claims(void **)
 {
 	char sets[] = "statefulsets", claims[] = "persistentvolumeclaims";
 	struct apply_step set = step(
 		sets, "db", ",\"spec\":{\"volumeClaimTemplates\":"
 		"[{\"metadata\":{\"name\":\"data\"}}]}");
 
-	(void)state;
 	assert_true(needs(&set, claims, "data-db-10"));
 	assert_false(needs(&set, claims, "data-db-copy-0"));
 	assert_false(needs(&set, claims, "logs-db-0"));
 	json_free(set.object);
 }
 
-static void a_webhook_waits_only_for_possible_servers(void **state)
+static void a_webhook_waits_only_for_possible_servers(void **)
 {
 	char hooks[] = "validatingwebhookconfigurations";
 	char services[] = "services", maps[] = "configmaps";
@@ -55,7 +54,6 @@ static void a_webhook_waits_only_for_possible_servers(void **state)
 		hooks, "guard", ",\"webhooks\":[{\"clientConfig\":"
 		"{\"service\":{\"namespace\":\"shop\"}}}]");
 
-	(void)state;
 	hook.last = true;
 	assert_true(needs(&hook, services, "web"));
 	assert_false(needs(&hook, maps, "prices"));

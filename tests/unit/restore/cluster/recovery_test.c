@@ -41,7 +41,7 @@ static void set_up(struct cluster *c, const char *hosts)
 	}
 }
 
-static void the_phases_determine_the_task(void **state)
+static void the_phases_determine_the_task(void **)
 {
 	static const struct {
 		const char *hosts;
@@ -80,7 +80,6 @@ static void the_phases_determine_the_task(void **state)
 		{ "mxxw", true, RECOVERY_UNDO },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct cluster c;
 
@@ -102,11 +101,10 @@ static void note(struct cluster *c, size_t host, const char *id,
 	assert_int_equal(recovery_note(&c->of[host], id, phase, &e), 0);
 }
 
-static void an_unfinished_restore_is_found(void **state)
+static void an_unfinished_restore_is_found(void **)
 {
 	struct cluster c;
 
-	(void)state;
 	set_up(&c, "---w");
 	for (size_t i = 0; i < 3; i++)
 		note(&c, i, "old-r1-aa", "ended");
@@ -128,7 +126,7 @@ static void an_unfinished_restore_is_found(void **state)
 }
 
 /* With --wal-dir, two directories are swapped one after the other. */
-static void a_host_between_two_phases_has_moved_data(void **state)
+static void a_host_between_two_phases_has_moved_data(void **)
 {
 	static const struct {
 		const char *data, *log;
@@ -145,7 +143,6 @@ static void a_host_between_two_phases_has_moved_data(void **state)
 		{ "ended", "ended", RECOVERY_ENDED, true, true },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct cluster c;
 

@@ -173,9 +173,8 @@ static void describe(struct accidents *a, char *out)
 	*out = '\0';
 }
 
-static void deletions_are_grouped_and_chosen(void **state)
+static void deletions_are_grouped_and_chosen(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(examples); i++) {
 		struct accidents a = { .list = NULL };
 		struct deletion list[MOST];
@@ -208,9 +207,8 @@ static void check_growth(struct deletion *list, size_t part, size_t count)
 	free(a.list);
 }
 
-static void an_id_stays_valid_as_the_log_grows(void **state)
+static void an_id_stays_valid_as_the_log_grows(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(examples); i++) {
 		struct deletion list[MOST];
 		const size_t count = prepare(&examples[i], list);
@@ -220,13 +218,12 @@ static void an_id_stays_valid_as_the_log_grows(void **state)
 	}
 }
 
-static void an_unreadable_backup_may_hide_the_accident(void **state)
+static void an_unreadable_backup_may_hide_the_accident(void **)
 {
 	struct accidents a = { .is_incomplete = true };
 	struct deletion list[MOST];
 	char result[3 * MOST];
 
-	(void)state;
 	group(&a, list, prepare(&examples[1], list));
 	describe(&a, result);
 	free(a.list);

@@ -17,11 +17,10 @@ static struct diagnosis *d;
 static struct diagnosis_member *m1, *m2, *m3;
 static struct rescue rescue;
 
-static int setup(void **state)
+static int setup(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	d = diagnosis_new(&e);
 	for (d->voters = 0; d->voters < 3; d->voters++) {
 		struct diagnosis_member *m = diagnosis_add_member(d, &e);
@@ -36,9 +35,8 @@ static int setup(void **state)
 	return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-	(void)state;
 	d->rescue = NULL;
 	diagnosis_free(d);
 	return 0;
@@ -88,26 +86,23 @@ static const char *advises(const char *action)
 
 /* ---- files that are ahead of the running cluster ---- */
 
-static void a_newer_revision_is_not_replaced(void **state)
+static void a_newer_revision_is_not_replaced(void **)
 {
-	(void)state;
 	responds(m1, 1, 10);
 	damaged(m2, 9000, 20);
 	(void)advises("choose-cluster");
 	assert_int_equal(d->recoverable.len, 0);
 }
 
-static void the_index_counts_without_a_revision(void **state)
+static void the_index_counts_without_a_revision(void **)
 {
-	(void)state;
 	responds(m1, 1, 10);
 	damaged(m2, 0, 9000);
 	(void)advises("choose-cluster");
 }
 
-static void a_member_from_before_a_restore_is_replaced(void **state)
+static void a_member_from_before_a_restore_is_replaced(void **)
 {
-	(void)state;
 	responds(m1, 1, 1000000);
 	responds(m3, 1, 1000000);
 	damaged(m2, 9000, 9000);
@@ -116,9 +111,8 @@ static void a_member_from_before_a_restore_is_replaced(void **state)
 	assert_non_null(diagnosis_find(d, CAUSE_SPLIT));
 }
 
-static void a_silent_foreign_member_may_be_ahead(void **state)
+static void a_silent_foreign_member_may_be_ahead(void **)
 {
-	(void)state;
 	responds(m1, 1, 10);
 	responds(m3, 1, 10);
 	m2->data = DIVERGENCE_FOREIGN;
@@ -127,18 +121,16 @@ static void a_silent_foreign_member_may_be_ahead(void **state)
 
 /* ---- without quorum ---- */
 
-static void a_newer_survivor_is_preferred(void **state)
+static void a_newer_survivor_is_preferred(void **)
 {
-	(void)state;
 	damaged(m1, 100, 100);
 	responds(m3, 0, 101);
 	rescues(100, RESCUE_COMPLETE);
 	(void)advises("save-snapshot");
 }
 
-static void loss_is_not_accepted_while_directories_are_missing(void **state)
+static void loss_is_not_accepted_while_directories_are_missing(void **)
 {
-	(void)state;
 	damaged(m1, 100, 100);
 	responds(m3, 0, 99);
 	rescues(100, RESCUE_UNCERTAIN);
@@ -147,9 +139,8 @@ static void loss_is_not_accepted_while_directories_are_missing(void **state)
 	assert_non_null(strstr(d->steps[1].text.data, "the other members"));
 }
 
-static void loss_is_accepted_with_all_directories(void **state)
+static void loss_is_accepted_with_all_directories(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < 3; i++)
 		damaged(&d->members[i], 100, 100);
 	rescues(100, RESCUE_UNCERTAIN);
@@ -167,9 +158,8 @@ static void lose_quorum_on(const char *distribution, bool tls)
 	responds(m1, 0, 100);
 }
 
-static void kubeadm_is_restored_with_ssh(void **state)
+static void kubeadm_is_restored_with_ssh(void **)
 {
-	(void)state;
 	lose_quorum_on("kubeadm", true);
 	(void)strcpy(m3->peer_url, "https://[fd00::3]:2380");
 	(void)advises("save-snapshot");
@@ -178,17 +168,15 @@ static void kubeadm_is_restored_with_ssh(void **state)
 	                    "cluster --ssh 10.0.0.1,cp2,fd00::3 --dry-run");
 }
 
-static void an_incomplete_host_list_is_not_printed(void **state)
+static void an_incomplete_host_list_is_not_printed(void **)
 {
-	(void)state;
 	lose_quorum_on("kubespray", true);
 	(void)advises("save-snapshot");
 	assert_non_null(strstr(d->steps[1].command.data, "--ssh HOST1,"));
 }
 
-static void moved_hosts_are_named_without_their_old_addresses(void **state)
+static void moved_hosts_are_named_without_their_old_addresses(void **)
 {
-	(void)state;
 	lose_quorum_on("kubeadm", true);
 	m2->detail = ERR_DETAIL_SILENT_HOST;
 	diagnosis_add(d, m1, CAUSE_ADDRESS, "moved");
@@ -196,17 +184,15 @@ static void moved_hosts_are_named_without_their_old_addresses(void **state)
 	                    "lifeboat restore addresses --ssh m1,m2,m3");
 }
 
-static void ssh_is_not_advised_without_tls(void **state)
+static void ssh_is_not_advised_without_tls(void **)
 {
-	(void)state;
 	lose_quorum_on("kubeadm", false);
 	(void)advises("save-snapshot");
 	assert_int_equal(d->step_count, 2);
 }
 
-static void a_damaged_member_is_not_started(void **state)
+static void a_damaged_member_is_not_started(void **)
 {
-	(void)state;
 	d->cluster_yml = "cluster.yml";
 	m1->examined = m2->examined = true;
 	m1->last_index = m2->last_index = 100;
@@ -244,9 +230,8 @@ static void assert_nothing_is_started_or_replaced(void)
 	}
 }
 
-static void members_that_lack_committed_entries_are_not_started(void **state)
+static void members_that_lack_committed_entries_are_not_started(void **)
 {
-	(void)state;
 	intact(m1, 50, 50);
 	intact(m2, 50, 99);
 	damaged(m3, 0, 100);
@@ -255,9 +240,8 @@ static void members_that_lack_committed_entries_are_not_started(void **state)
 	assert_nothing_is_started_or_replaced();
 }
 
-static void an_entry_counts_before_it_is_known_to_be_committed(void **state)
+static void an_entry_counts_before_it_is_known_to_be_committed(void **)
 {
-	(void)state;
 	intact(m1, 50, 50);
 	intact(m2, 99, 100);
 	damaged(m3, 0, 100);
@@ -265,9 +249,8 @@ static void an_entry_counts_before_it_is_known_to_be_committed(void **state)
 	assert_string_equal(d->steps[0].action, "start-etcd");
 }
 
-static void a_member_that_ran_after_its_removal_is_rescued(void **state)
+static void a_member_that_ran_after_its_removal_is_rescued(void **)
 {
-	(void)state;
 	intact(m1, 60, 60);
 	intact(m2, 50, 50);
 	intact(m3, 100, 100);
@@ -278,9 +261,8 @@ static void a_member_that_ran_after_its_removal_is_rescued(void **state)
 	assert_nothing_is_started_or_replaced();
 }
 
-static void a_forced_member_is_not_replaced_from_the_old_ones(void **state)
+static void a_forced_member_is_not_replaced_from_the_old_ones(void **)
 {
-	(void)state;
 	responds(m1, 1, 9000);
 	responds(m2, 1, 9000);
 	damaged(m3, 20, 20);
@@ -290,9 +272,8 @@ static void a_forced_member_is_not_replaced_from_the_old_ones(void **state)
 	                    "lifeboat rescue m3 --output rescued.tar.zst");
 }
 
-static void writes_that_are_only_in_the_wal_count(void **state)
+static void writes_that_are_only_in_the_wal_count(void **)
 {
-	(void)state;
 	responds(m1, 1, 40);
 	responds(m2, 1, 40);
 	damaged(m3, 30, 90);
@@ -300,9 +281,8 @@ static void writes_that_are_only_in_the_wal_count(void **state)
 	(void)advises("choose-cluster");
 }
 
-static void a_database_that_is_ahead_of_raft_is_not_replaced(void **state)
+static void a_database_that_is_ahead_of_raft_is_not_replaced(void **)
 {
-	(void)state;
 	responds(m1, 2, 8000);
 	responds(m2, 2, 1);
 	responds(m3, 2, 1);
@@ -310,9 +290,8 @@ static void a_database_that_is_ahead_of_raft_is_not_replaced(void **state)
 	(void)advises("compare-files");
 }
 
-static void two_directories_of_one_member_are_no_quorum(void **state)
+static void two_directories_of_one_member_are_no_quorum(void **)
 {
-	(void)state;
 	intact(m1, 100, 100);
 	intact(m2, 50, 50);
 	m2->id = m1->id;
@@ -325,9 +304,8 @@ static void two_directories_of_one_member_are_no_quorum(void **state)
 	assert_nothing_is_started_or_replaced();
 }
 
-static void nothing_is_started_if_the_rescue_refuses(void **state)
+static void nothing_is_started_if_the_rescue_refuses(void **)
 {
-	(void)state;
 	intact(m1, 100, 100);
 	intact(m2, 100, 100);
 	damaged(m3, 100, 100);
@@ -339,17 +317,15 @@ static void nothing_is_started_if_the_rescue_refuses(void **state)
 
 /* ---- distributions ---- */
 
-static void rke2_gets_an_export_of_the_survivor(void **state)
+static void rke2_gets_an_export_of_the_survivor(void **)
 {
-	(void)state;
 	lose_quorum_on("RKE2", true);
 	assert_non_null(strstr(advises("export-snapshot"),
 	                       "lifeboat snapshot export survivor-"));
 }
 
-static void k3s_gets_an_export_of_a_backup(void **state)
+static void k3s_gets_an_export_of_a_backup(void **)
 {
-	(void)state;
 	d->distribution = "k3s";
 	assert_non_null(strstr(advises("export-snapshot"), "export latest "));
 }
@@ -371,16 +347,14 @@ static void check_certificate(int first_day, bool is_ca)
 	cert_pair_clear(&pair);
 }
 
-static void a_wrong_clock_renews_nothing(void **state)
+static void a_wrong_clock_renews_nothing(void **)
 {
-	(void)state;
 	check_certificate(10, false);
 	(void)advises("check-clock");
 }
 
-static void an_expired_ca_is_rotated(void **state)
+static void an_expired_ca_is_rotated(void **)
 {
-	(void)state;
 	d->cluster_yml = "cluster.yml";
 	check_certificate(-10, true);
 	assert_string_equal(advises("rotate-ca"),
@@ -389,14 +363,13 @@ static void an_expired_ca_is_rotated(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
-static void a_certificate_from_the_future_shows_a_wrong_clock(void **state)
+static void a_certificate_from_the_future_shows_a_wrong_clock(void **)
 {
 	const struct http_errors not_yet_valid = {
 		.where = "https://m1", .detail = "", .verify = 9,
 	};
 	struct err e = ERR_INIT;
 
-	(void)state;
 	(void)http_errors_explain(&not_yet_valid, &e);
 	(void)err_brief(&e, m1->why, sizeof(m1->why));
 	m1->detail = e.detail;

@@ -26,7 +26,7 @@ static const struct etcd_cluster all = {
 	.cluster_id = 0xc1, .members = members, .count = 4,
 };
 
-static void a_member_is_found_by_name_id_or_address(void **state)
+static void a_member_is_found_by_name_id_or_address(void **)
 {
 	static const struct {
 		const char *word;
@@ -49,7 +49,6 @@ static void a_member_is_found_by_name_id_or_address(void **state)
 		  "https://10.0.0.5:2380" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = ERR_INIT;
 		struct member_select l;
@@ -62,7 +61,7 @@ static void a_member_is_found_by_name_id_or_address(void **state)
 	}
 }
 
-static void unknown_or_ambiguous_names_are_refused(void **state)
+static void unknown_or_ambiguous_names_are_refused(void **)
 {
 	static const struct {
 		const char *word;
@@ -78,7 +77,6 @@ static void unknown_or_ambiguous_names_are_refused(void **state)
 		  "has never been started, so it has no name" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = ERR_INIT;
 		struct member_select l;
@@ -91,7 +89,7 @@ static void unknown_or_ambiguous_names_are_refused(void **state)
 }
 
 /* Between two runs etcd may have forgotten the member. */
-static void a_removed_member_is_remembered(void **state)
+static void a_removed_member_is_remembered(void **)
 {
 	const struct etcd_cluster two = {
 		.cluster_id = 0xc1, .members = members, .count = 2,
@@ -99,7 +97,6 @@ static void a_removed_member_is_remembered(void **state)
 	struct err e = ERR_INIT;
 	struct member_select l;
 
-	(void)state;
 	assert_int_equal(member_select_find(&l, &all, "m3", &e), 0);
 	assert_int_equal(member_select_note(&l, two.cluster_id, &e), 0);
 	assert_int_equal(member_select_find(&l, &two, "3c", &e), 0);
@@ -111,7 +108,7 @@ static void a_removed_member_is_remembered(void **state)
 	assert_int_equal(e.kind, ERR_MISSING);
 }
 
-static void etcd_gets_the_options_to_join(void **state)
+static void etcd_gets_the_options_to_join(void **)
 {
 	static const char *const want[] = {
 		"--name=m4",
@@ -125,7 +122,6 @@ static void etcd_gets_the_options_to_join(void **state)
 	struct err e = ERR_INIT;
 	struct member_select l;
 
-	(void)state;
 	assert_int_equal(
 		member_select_find(&l, &all, "m4=https://10.0.0.2:2480", &e),
 		0);

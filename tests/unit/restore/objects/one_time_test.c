@@ -32,9 +32,8 @@ static bool has_run(const char *kind, const char *spec, const char *status)
 	return result;
 }
 
-static void finished_operations_are_recognised(void **state)
+static void finished_operations_are_recognised(void **)
 {
-	(void)state;
 	assert_true(has_run("PerconaPGRestore", "", "'state':'Running'"));
 	assert_true(has_run("PerconaServerMongoDBBackup", "",
 	                    "'state':'ready'"));
@@ -48,9 +47,8 @@ static void finished_operations_are_recognised(void **state)
 	assert_true(has_run("DataDownload", "", "'phase':'Completed'" ENDED));
 }
 
-static void pending_and_long_lived_objects_are_kept(void **state)
+static void pending_and_long_lived_objects_are_kept(void **)
 {
-	(void)state;
 	assert_false(has_run("Restore", "", ""));
 	assert_false(has_run("Workflow", "", IS_NOT("Completed")));
 	assert_false(has_run("Backup", "'schedule':{'cron':'0 * * * *'}",

@@ -8,7 +8,7 @@
 #define OWN(set) ENTRY("own", set)
 #define ITEM "'k:{`name`:`a`}':{'.':{},'f:name':{}}"
 
-static void only_the_reverted_fields_change_their_manager(void **state)
+static void only_the_reverted_fields_change_their_manager(void **)
 {
 	/* The live entries, the old ones, and the result. */
 	static const char *const cases[][3] = {
@@ -29,7 +29,6 @@ static void only_the_reverted_fields_change_their_manager(void **state)
 		{ "[" OWN("'f:x':{}") "]", "[" OWN("'f:x':{}") "]", "[]" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct json *live = parse(cases[i][0]);
 		struct json *old = parse(cases[i][1]), *result = NULL;
@@ -51,7 +50,7 @@ static void only_the_reverted_fields_change_their_manager(void **state)
 #define Y "'f:y':{}"
 #define STRINGS(set) "'f:stringData':{" set "}"
 
-static void only_the_claims_of_the_change_are_undone(void **state)
+static void only_the_claims_of_the_change_are_undone(void **)
 {
 	/* The object before the change and now, and the resulting entries. */
 	static const char *const cases[][3] = {
@@ -67,7 +66,6 @@ static void only_the_claims_of_the_change_are_undone(void **state)
 		  "[" ENTRY("b", STRINGS(Y)) "," ENTRY("a", STRINGS(X)) "]" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct json *old = parse(cases[i][0]);
 		struct json *now = parse(cases[i][1]), *list = NULL;

@@ -99,9 +99,8 @@ static const struct {
 	  OLD("'rules': [2]") },
 };
 
-static void unsafe_fields_are_kept_and_counted(void **state)
+static void unsafe_fields_are_kept_and_counted(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(fields); i++) {
 		const bool kept = fields[i].result == KEPT;
 		struct revert_step *s = add_step(fields[i].key, fields[i].flags,
@@ -116,7 +115,7 @@ static void unsafe_fields_are_kept_and_counted(void **state)
 	}
 }
 
-static void an_autoscaler_may_take_over_after_the_revert(void **state)
+static void an_autoscaler_may_take_over_after_the_revert(void **)
 {
 	static const struct {
 		bool has_lasted;
@@ -128,7 +127,6 @@ static void an_autoscaler_may_take_over_after_the_revert(void **state)
 		{ false, 0, REPLICAS(5) },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(all); i++) {
 		struct revert_step *s = add_step(WEB, all[i].flags, REPLICAS(3),
 		                                 REPLICAS(0));
@@ -176,9 +174,8 @@ static const struct {
 	{ NULL, NAMED, "secrets/shop/s", TLS },
 };
 
-static void unsafe_objects_are_skipped(void **state)
+static void unsafe_objects_are_skipped(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(objects); i++) {
 		const struct revert_step *s = add_step(
 			objects[i].key, objects[i].flags, "{}",
@@ -193,9 +190,8 @@ static void unsafe_objects_are_skipped(void **state)
 	}
 }
 
-static int clear_plan(void **state)
+static int clear_plan(void **)
 {
-	(void)state;
 	revert_plan_clear(&plan);
 	return 0;
 }

@@ -38,7 +38,7 @@ static const char *revert(const char *before, const char *after,
 #define APPLIED(text) \
 	"{'annotations':{'" THREE_WAY_LAST_APPLIED "':'" text "'}}"
 
-static void later_changes_are_kept(void **state)
+static void later_changes_are_kept(void **)
 {
 	/* Before, after, live, and the result. */
 	static const char *const cases[][4] = {
@@ -70,7 +70,6 @@ static void later_changes_are_kept(void **state)
 		  APPLIED("{`a`: 1,`b`:2}"), APPLIED("{`a`: 1,`b`:2}") },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct json *live = parse(cases[i][2]);
 
@@ -80,7 +79,7 @@ static void later_changes_are_kept(void **state)
 	}
 }
 
-static void a_field_that_changed_twice_is_a_conflict(void **state)
+static void a_field_that_changed_twice_is_a_conflict(void **)
 {
 	/* Before, after, live, and the conflicts. */
 	static const char *const cases[][4] = {
@@ -107,7 +106,6 @@ static void a_field_that_changed_twice_is_a_conflict(void **state)
 		  "annotations[\"" THREE_WAY_LAST_APPLIED "\"]" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct json *live = parse(cases[i][2]);
 
@@ -235,11 +233,10 @@ static bool check_history(uint64_t seed)
 	return conflicts;
 }
 
-static void random_histories_follow_the_rules_field_by_field(void **state)
+static void random_histories_follow_the_rules_field_by_field(void **)
 {
 	unsigned conflicts = 0;
 
-	(void)state;
 	for (uint64_t seed = 1; seed <= SEEDS; seed++)
 		conflicts += check_history(seed);
 	assert_in_range(conflicts, SEEDS / 20, SEEDS / 2);

@@ -7,7 +7,7 @@
 
 #include "snapshotd/capture/changelog_upload.h"
 
-static void last_upload_is_found_after_the_clock_was_set_back(void **state)
+static void last_upload_is_found_after_the_clock_was_set_back(void **)
 {
 	struct store_item items[] = {
 		{ "20200101T000000Z-a-r000000000200.changes", .mtime = 20 },
@@ -17,7 +17,6 @@ static void last_upload_is_found_after_the_clock_was_set_back(void **state)
 	};
 	const struct store_list l = { .items = items, .count = 4 };
 
-	(void)state;
 	assert_ptr_equal(changelog_upload_last_written(&l, "a"), items[0].name);
 	items[1].mtime = 20;
 	assert_ptr_equal(changelog_upload_last_written(&l, "a"), items[0].name);
@@ -27,9 +26,8 @@ static void last_upload_is_found_after_the_clock_was_set_back(void **state)
 	assert_null(changelog_upload_last_written(&l, "c"));
 }
 
-static void turns_divide_the_interval_evenly(void **state)
+static void turns_divide_the_interval_evenly(void **)
 {
-	(void)state;
 	for (int64_t now = 1795154400000; now < 1795154420000; now += 137)
 		for (unsigned turn = 0; turn < 3; turn++) {
 			const int64_t wait =

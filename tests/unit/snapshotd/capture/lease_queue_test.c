@@ -27,9 +27,8 @@ static size_t drain(void)
 	return n;
 }
 
-static void a_lease_is_requested_once(void **state)
+static void a_lease_is_requested_once(void **)
 {
-	(void)state;
 	put(0, 1);
 	put(7, 1);
 	put(-8, 1);
@@ -43,9 +42,8 @@ static void a_lease_is_requested_once(void **state)
 	assert_int_equal(drain(), 1);
 }
 
-static void an_id_is_requested_again_after_a_delete(void **state)
+static void an_id_is_requested_again_after_a_delete(void **)
 {
-	(void)state;
 	put(9, 1);
 	assert_int_equal(drain(), 1);
 	lease_queue_note_delete(&queue);
@@ -53,29 +51,26 @@ static void an_id_is_requested_again_after_a_delete(void **state)
 	assert_int_equal(drain(), 1);
 }
 
-static void no_lease_is_dropped(void **state)
+static void no_lease_is_dropped(void **)
 {
 	enum { LEASES = 200000 };
 
-	(void)state;
 	for (int64_t id = 1; id <= LEASES; id++)
 		put(id << 20, 1);
 	assert_int_equal(drain(), LEASES);
 }
 
-static void repeated_ids_do_not_grow_the_queue(void **state)
+static void repeated_ids_do_not_grow_the_queue(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (int i = 0; i < 100000; i++)
 		assert_int_equal(lease_queue_add(&queue, 1 + i % 3, &e), 0);
 	assert_in_range(queue.capacity, 3, 1000);
 }
 
-static int reset(void **state)
+static int reset(void **)
 {
-	(void)state;
 	lease_queue_close(&queue);
 	lease_queue_forget(&queue);
 	return 0;

@@ -68,7 +68,7 @@ static void done(struct read *r)
 	free(r->s);
 }
 
-static void endpoints_are_a_string_or_a_list(void **state)
+static void endpoints_are_a_string_or_a_list(void **)
 {
 	static const char *const cases[][2] = {
 		{ "endpoints: a:1,b:2\n", "a:1,b:2" },
@@ -79,7 +79,6 @@ static void endpoints_are_a_string_or_a_list(void **state)
 		{ "endpoints:\r\n  - a:1\r\n", "a:1" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct read r;
 
@@ -91,12 +90,11 @@ static void endpoints_are_a_string_or_a_list(void **state)
 }
 
 /* A list of any length is printed as an equivalent string. */
-static void a_long_list_is_printed_whole(void **state)
+static void a_long_list_is_printed_whole(void **)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT), out = BUF_INIT(BUF_MAX_TEXT);
 	struct read r, again;
 
-	(void)state;
 	buf_puts(&text, "endpoints:\n");
 	for (int i = 0; i < 64; i++)
 		buf_printf(&text, "- https://etcd-%0100d.example.com:2379\n",
@@ -141,9 +139,8 @@ static void assert_wrong(const char *text, char *more, const char *want)
 
 #define P "lifeboat-snapshotd: "
 
-static void reports_all_invalid_values(void **state)
+static void reports_all_invalid_values(void **)
 {
-	(void)state;
 	assert_wrong("cron: 0 2 * *\ntimezone: Europe/Berln\n"
 	             "endpoints: htp://a\nlisten: nonsense\nkey: k\n", NULL,
 	             "3:1: endpoint 'htp://a' is neither http nor https\nhint: "
@@ -158,9 +155,8 @@ static void reports_all_invalid_values(void **state)
 }
 
 /* A missing key is not reported, because it may just be misspelt. */
-static void unknown_keys_do_not_hide_errors(void **state)
+static void unknown_keys_do_not_hide_errors(void **)
 {
-	(void)state;
 	assert_wrong("cron: 0 2 * *\ncretion: 5h\nkey: k\ncrt: c\n", NULL,
 	             "2:1: unknown key 'cretion', did you mean 'creation'?\n"
 	             P "4:1: unknown key 'crt', did you mean 'cert'?\n"
@@ -168,13 +164,12 @@ static void unknown_keys_do_not_hide_errors(void **state)
 	             "is missing: found 4 of 5 fields\n");
 }
 
-static void validates_destinations(void **state)
+static void validates_destinations(void **)
 {
 	char check[] = "--check", path[64], text[300];
 	struct read r;
 	int fd;
 
-	(void)state;
 	assert_wrong("places:\n- at: s3://b/../x\n", NULL, "destinations[0]: "
 	             "'s3://b/../x': a prefix must not contain '.' or '..' "
 	             "components\n");
@@ -202,7 +197,7 @@ static void validates_destinations(void **state)
 	(void)unlink(path);
 }
 
-static void check_validates_files(void **state)
+static void check_validates_files(void **)
 {
 	static const char good[] = "dir: /tmp\ncron: 0/15 * * * *\n";
 	static const char bad[] = "dir: /nowhere\ncacert: /dev/null\n"
@@ -212,7 +207,6 @@ static void check_validates_files(void **state)
 	char check[] = "--check", json[] = "--json";
 	struct read r;
 
-	(void)state;
 	read_with(&r, good, check);
 	assert_string_equal(ERR_TEXT(&r.e), "");
 	assert_int_equal(r.rc, 0);
@@ -239,11 +233,10 @@ static void check_validates_files(void **state)
 	done(&r);
 }
 
-static void the_environment_comes_last(void **state)
+static void the_environment_comes_last(void **)
 {
 	struct read r;
 
-	(void)state;
 	assert_int_equal(setenv("ETCDCTL_ENDPOINTS", "\"a:1, b:2\"", 1), 0);
 	read_text(&r, "dir: /tmp\n");
 	assert_int_equal(r.rc, 0);
@@ -263,11 +256,10 @@ static void the_environment_comes_last(void **state)
 	assert_int_equal(unsetenv("ETCDCTL_ENDPOINTS"), 0);
 }
 
-static void etcd_timeouts_match_other_programs(void **state)
+static void etcd_timeouts_match_other_programs(void **)
 {
 	struct read r;
 
-	(void)state;
 	read_text(&r, "dir: /tmp\n");
 	assert_int_equal(r.s->connect_timeout_ms, wait_ms(WAIT_ETCD_TCP));
 	assert_int_equal(r.s->call_timeout_ms, wait_ms(WAIT_ETCD_CALL));

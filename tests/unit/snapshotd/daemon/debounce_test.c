@@ -28,22 +28,20 @@ static int change(struct debounce *b, int times, int64_t every_ms)
 	return snapshots;
 }
 
-static void a_flapping_file_causes_few_snapshots(void **state)
+static void a_flapping_file_causes_few_snapshots(void **)
 {
 	struct debounce b = { .count = 0 };
 
-	(void)state;
 	assert_int_equal(change(&b, 1000, POLL_MS), 0);
 	assert_int_equal(change(&b, 10000, MINUTE_MS), 4);
 	/* Its final content is saved. */
 	assert_int_equal(change(&b, 1, 2 * MINUTE_MS), 1);
 }
 
-static void each_step_of_each_rotation_is_saved(void **state)
+static void each_step_of_each_rotation_is_saved(void **)
 {
 	struct debounce b = { .count = 0 };
 
-	(void)state;
 	for (int i = 0; i < 20; i++) {
 		assert_int_equal(change(&b, 3, 2 * POLL_MS), 3);
 		now_ms += DAY_MS;

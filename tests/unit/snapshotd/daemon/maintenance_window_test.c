@@ -14,7 +14,7 @@ enum { HOUR = 3600, DAY = 24 * HOUR };
 static char night[] = "0 3 * * *", off[] = "off", node[] = "m1",
             nowhere[] = "Europe/Berln";
 
-static void once_a_day_when_nothing_was_verified(void **state)
+static void once_a_day_when_nothing_was_verified(void **)
 {
 	const struct settings s = { .full_compare_at = night, .node = node,
 	                            .timezone = nowhere };
@@ -23,7 +23,6 @@ static void once_a_day_when_nothing_was_verified(void **state)
 	struct maintenance_window q;
 	int64_t at;
 
-	(void)state;
 	/* An invalid zone that nothing else uses must not stop the daemon. */
 	assert_int_equal(maintenance_window_init(&q, &s, &e), 0);
 	at = q.next;
@@ -40,14 +39,13 @@ static void once_a_day_when_nothing_was_verified(void **state)
 	assert_false(maintenance_window_is_due(&q, &m, at + 4 * DAY));
 }
 
-static void can_be_disabled(void **state)
+static void can_be_disabled(void **)
 {
 	struct settings s = { .full_compare_at = off };
 	const struct metrics m = { .archives = { [VERDICT_UNPROVEN] = 2 } };
 	struct err e = ERR_INIT;
 	struct maintenance_window q;
 
-	(void)state;
 	assert_int_equal(maintenance_window_init(&q, &s, &e), 0);
 	assert_false(maintenance_window_is_due(&q, &m, time(NULL) + 9 * DAY));
 	s.full_compare_at = nowhere;

@@ -82,12 +82,11 @@ static void expect_hosts(const char *name, const char *hosts)
 	assert_string_equal(p.hosts, hosts);
 }
 
-static void each_cluster_gets_a_profile_with_its_own_context(void **state)
+static void each_cluster_gets_a_profile_with_its_own_context(void **)
 {
 	AUTO(profile_clear) struct profile a, b;
 	char usual[PROFILE_NAME];
 
-	(void)state;
 	install("a1,a2", 0, "a.key");
 	install("b1", 1, "b.key");
 	assert_int_equal(profile_read(&a, "prod", &e), 0);
@@ -102,11 +101,10 @@ static void each_cluster_gets_a_profile_with_its_own_context(void **state)
 	assert_string_equal(usual, "prod");
 }
 
-static void another_installation_keeps_hosts_and_keys(void **state)
+static void another_installation_keeps_hosts_and_keys(void **)
 {
 	AUTO(profile_clear) struct profile p;
 
-	(void)state;
 	install("a1,a2", 0, "old.key");
 	install("a2", 0, "new.key");
 	assert_int_equal(profile_read(&p, "prod", &e), 0);
@@ -118,9 +116,8 @@ static void another_installation_keeps_hosts_and_keys(void **state)
 	expect_hosts("prod", "a2,a3");
 }
 
-static void nothing_is_written_if_profiles_are_off(void **state)
+static void nothing_is_written_if_profiles_are_off(void **)
 {
-	(void)state;
 	profile_choice.is_enabled = false;
 	install("a1", 0, "a.key");
 	assert_int_equal(access(".config", F_OK), -1);
@@ -142,14 +139,13 @@ static struct json *survey(const char *role, size_t ca)
 	return out;
 }
 
-static void new_hosts_reach_only_the_profile_with_their_ca(void **state)
+static void new_hosts_reach_only_the_profile_with_their_ca(void **)
 {
 	struct json *surveys[] = { survey("etcd", 1), survey("kubelet", 1) };
 	struct session s = { .c.count = COUNT(surveys) };
 	const struct unmanaged u = { .session = &s, .check.surveys = surveys };
 	AUTO(profile_clear) struct profile a, b;
 
-	(void)state;
 	install("a1", 0, "a.key");
 	install("b1", 1, "b.key");
 	assert_int_equal(profile_read(&a, "prod", &e), 0);

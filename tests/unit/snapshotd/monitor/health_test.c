@@ -18,9 +18,8 @@ static struct metrics m;
 static struct metrics_destination *const d = m.dests;
 
 /* An hourly schedule, with a destination that has just been checked. */
-static int reset(void **state)
+static int reset(void **)
 {
-	(void)state;
 	(void)memset(&m, 0, sizeof(m));
 	m.node = "m1";
 	m.dir = "/backup";
@@ -112,11 +111,10 @@ static void every_failed_check_fails_health(void **state)
 	expect("gone or damaged");
 }
 
-static void a_destination_needs_the_files_of_one_active_node(void **state)
+static void a_destination_needs_the_files_of_one_active_node(void **)
 {
 	struct inventory *v = &d->inventory;
 
-	(void)state;
 	v->nodes[v->node_count++] = (struct inventory_node){
 		.is_active = true,
 		.files = { .name = "m2", .missing = "sa.key" } };
@@ -126,9 +124,8 @@ static void a_destination_needs_the_files_of_one_active_node(void **state)
 	expect(NULL);
 }
 
-static void only_a_new_destination_may_be_empty(void **state)
+static void only_a_new_destination_may_be_empty(void **)
 {
-	(void)state;
 	expect(NULL);
 	d->inventory.is_recoverable = false;
 	expect("'s3' can restore nothing");
@@ -143,9 +140,8 @@ static void only_a_new_destination_may_be_empty(void **state)
 	expect("'s3' has snapshots, but cannot restore its newest state");
 }
 
-static void a_short_outage_is_tolerated(void **state)
+static void a_short_outage_is_tolerated(void **)
 {
-	(void)state;
 	d->is_unknown = true;
 	d->unknown_until_s = m.now.mono + 1;
 	(void)strcpy(d->error, "access denied");
@@ -154,11 +150,10 @@ static void a_short_outage_is_tolerated(void **state)
 	expect("'s3' cannot be read: access denied");
 }
 
-static void a_failed_drill_lasts_until_the_newest_state_passes(void **state)
+static void a_failed_drill_lasts_until_the_newest_state_passes(void **)
 {
 	struct drill_receipts *r = &d->inventory.drills;
 
-	(void)state;
 	r->list[r->count++] = (struct drill_receipt){
 		.at = NOW, .is_latest = true, .reason = "no key matches" };
 	expect("no key matches");
@@ -169,9 +164,8 @@ static void a_failed_drill_lasts_until_the_newest_state_passes(void **state)
 	expect(NULL);
 }
 
-static void new_recipients_need_a_new_snapshot(void **state)
+static void new_recipients_need_a_new_snapshot(void **)
 {
-	(void)state;
 	m.recipients = (struct recipients){ .encrypted = true, .crc = 2 };
 	d->inventory.nodes[d->inventory.node_count++] = (struct inventory_node){
 		.name = "m1", .snapshot_at = NOW - H,
@@ -183,9 +177,8 @@ static void new_recipients_need_a_new_snapshot(void **state)
 	expect("for the current recipients");
 }
 
-static void a_daily_comparison_suffices_for_timely_snapshots(void **state)
+static void a_daily_comparison_suffices_for_timely_snapshots(void **)
 {
-	(void)state;
 	m.compare_gap_s = 45 * H;
 	m.verified = (struct schedule_time){ NOW - 23 * H, 77 * H };
 	d->verified = m.verified.wall;

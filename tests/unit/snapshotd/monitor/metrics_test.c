@@ -174,12 +174,11 @@ static void has(const char *text, const char *line)
 		fail_msg("no line '%s' in:\n%s", line, text);
 }
 
-static void prints_what_monitoring_reads(void **state)
+static void prints_what_monitoring_reads(void **)
 {
 	struct metrics m = sample();
 	const char *t = page(&m);
 
-	(void)state;
 	has(t, "lifeboat_snapshot_last_verified_timestamp_seconds 1795147200");
 	has(t, "lifeboat_snapshot_last_verified_age_seconds 7200");
 	has(t, "lifeboat_snapshot_last_verified_revision 18446744073709551615");
@@ -203,12 +202,11 @@ static void prints_what_monitoring_reads(void **state)
 	assert_int_equal(check_page(page(&m)), 30);
 }
 
-static void omits_unknown_values(void **state)
+static void omits_unknown_values(void **)
 {
 	struct metrics m = sample();
 	const char *t;
 
-	(void)state;
 	m.verified = (struct schedule_time)SCHEDULE_NEVER;
 	m.next_at = 0;
 	t = page(&m);
@@ -218,12 +216,11 @@ static void omits_unknown_values(void **state)
 	assert_int_equal(check_page(page(&m)), 24);
 }
 
-static void counts_attempts(void **state)
+static void counts_attempts(void **)
 {
 	struct metrics m = sample();
 	const char *t;
 
-	(void)state;
 	metrics_count(&m, ERR_NONE, VERDICT_VERIFIED, 0.25);
 	metrics_count(&m, ERR_NONE, VERDICT_VERIFIED, 2);
 	metrics_count(&m, ERR_REMOTE, 0, 2.001);
@@ -250,11 +247,10 @@ static void counts_attempts(void **state)
 	has(page(&m), "lifeboat_snapshot_failures_in_row 0");
 }
 
-static void escapes_labels(void **state)
+static void escapes_labels(void **)
 {
 	struct metrics m = sample();
 
-	(void)state;
 	m.node = "a\"b\\c\nd\te";
 	m.dir = "/m\xc3\xbcll/\xff\xe2\x82/\xed\xa0\x80";
 	has(page(&m), "lifeboat_node_info{node=\"a\\\"b\\\\c\\nd e\","
@@ -271,11 +267,10 @@ static void health(const struct metrics *m, unsigned status, const char *want)
 	buf_close(&b);
 }
 
-static void health_depends_on_snapshot_age(void **state)
+static void health_depends_on_snapshot_age(void **)
 {
 	struct metrics m = sample();
 
-	(void)state;
 	health(&m, 200,
 	       "ok: the last verified snapshot is 2h old (limit 12h 36m)\n");
 	m.verified.mono = -1;
@@ -302,11 +297,10 @@ static void health_depends_on_snapshot_age(void **state)
 }
 
 /* The consistency check has to wait for etcd's next compactions. */
-static void pending_check_extends_max_age(void **state)
+static void pending_check_extends_max_age(void **)
 {
 	struct metrics m = sample();
 
-	(void)state;
 	m.verified.mono = -1;
 	m.verified.wall = NOW - m.max_age_s - 600;
 	health(&m, 503, "failing: the last verified snapshot is 12h 46m old, "
@@ -321,11 +315,10 @@ static void pending_check_extends_max_age(void **state)
 	       "which exceeds the limit of 12h 56m\n");
 }
 
-static void no_snapshot_fails_after_grace_period(void **state)
+static void no_snapshot_fails_after_grace_period(void **)
 {
 	struct metrics m = sample();
 
-	(void)state;
 	m.verified = (struct schedule_time)SCHEDULE_NEVER;
 	m.started.mono = m.now.mono - 600;
 	health(&m, 200,
@@ -335,12 +328,11 @@ static void no_snapshot_fails_after_grace_period(void **state)
 	       "started 1h ago\n");
 }
 
-static void health_covers_each_destination(void **state)
+static void health_covers_each_destination(void **)
 {
 	struct metrics m = sample();
 	const char *t;
 
-	(void)state;
 	m.dests[0] = (struct metrics_destination){
 		.name = "s3://b/\"x\"", .verified = NOW - 13 * H,
 		.copied = 4, .removed = 1,
@@ -372,11 +364,10 @@ static void health_covers_each_destination(void **state)
 	       "'s3://b/\"x\"' is 14h old\n");
 }
 
-static void failed_drill_is_unhealthy(void **state)
+static void failed_drill_is_unhealthy(void **)
 {
 	struct metrics m = sample();
 
-	(void)state;
 	m.drill = (struct metrics_drill){ .at = NOW - H, .ok = true,
 	                                  .took_ms = 2500 };
 	has(page(&m), "lifeboat_drill_ok 1");
@@ -389,11 +380,10 @@ static void failed_drill_is_unhealthy(void **state)
 	health(&m, 503, "failing: the restore drill failed: etcd ended\n");
 }
 
-static void lagging_change_log_is_unhealthy(void **state)
+static void lagging_change_log_is_unhealthy(void **)
 {
 	struct metrics m = sample();
 
-	(void)state;
 	assert_null(strstr(page(&m), "lifeboat_changes"));
 	m.changes = (struct metrics_changelog){ .on = true, .at_risk_ms = 59999,
 	                                        .revision = 12, .gaps = 2 };
@@ -427,13 +417,12 @@ static size_t count_late(const struct metrics *m)
 	return n;
 }
 
-static void json_marks_late_change_logs(void **state)
+static void json_marks_late_change_logs(void **)
 {
 	struct metrics m = sample();
 	struct metrics_shipped *copy =
 		&m.dests[m.destination_count++].changes;
 
-	(void)state;
 	m.changes = (struct metrics_changelog){ .on = true,
 	                                        .at_risk_ms = 59999 };
 	*copy = (struct metrics_shipped){
@@ -447,11 +436,10 @@ static void json_marks_late_change_logs(void **state)
 	assert_int_equal(count_late(&m), 3);
 }
 
-static void refusal_is_unhealthy_at_once(void **state)
+static void refusal_is_unhealthy_at_once(void **)
 {
 	struct metrics m = sample();
 
-	(void)state;
 	has(page(&m), "lifeboat_snapshot_refused 0");
 	(void)snprintf(m.refused, sizeof(m.refused), "no space");
 	m.consecutive_failures = 1;
@@ -460,12 +448,11 @@ static void refusal_is_unhealthy_at_once(void **state)
 	       "failures: 1\n");
 }
 
-static void prints_health_as_json(void **state)
+static void prints_health_as_json(void **)
 {
 	struct metrics m = sample();
 	struct buf b = BUF_INIT(BUF_MAX_LINE);
 
-	(void)state;
 	m.node = "m\"1";
 	m.verified_revision = 4711;
 	/* The overlapping windows of two nodes are merged. */
@@ -564,12 +551,11 @@ static struct metrics full_sample(void)
 	return m;
 }
 
-static void exports_every_metric_of_the_table(void **state)
+static void exports_every_metric_of_the_table(void **)
 {
 	struct metrics m = full_sample();
 	int families = 0;
 
-	(void)state;
 	m.certificate.until = 1800000000;
 	m.cluster_name = "prod";
 #define METRIC(id, type, name, labels, legacy, help) \
@@ -580,12 +566,11 @@ static void exports_every_metric_of_the_table(void **state)
 	assert_int_equal(check_page(page(&m)), families);
 }
 
-static void legacy_metrics_keep_their_labels(void **state)
+static void legacy_metrics_keep_their_labels(void **)
 {
 	struct metrics m = full_sample();
 	const char *t = page(&m);
 
-	(void)state;
 	has(t, "lifeboat_destination_copied_total{destination=\"nas\"} 4");
 	has(t, "lifeboat_place_copied_total{place=\"nas\"} 4");
 	has(t, "lifeboat_place_removed_total{place=\"nas\"} 1");
@@ -611,11 +596,10 @@ static bool html_has(const struct metrics *m, const char *text)
 	return found;
 }
 
-static void status_page_lists_snapshots_with_time_zone(void **state)
+static void status_page_lists_snapshots_with_time_zone(void **)
 {
 	struct metrics m = sample();
 
-	(void)state;
 	assert_int_equal(setenv("TZ", "CET-1", 1), 0);
 	tzset();
 	m.snapshots[m.snapshot_count++] = (struct metrics_snapshot){
@@ -628,11 +612,10 @@ static void status_page_lists_snapshots_with_time_zone(void **state)
 	assert_true(html_has(&m, "<td>&lt;b>.tar.zst\n"));
 }
 
-static void status_page_warns_of_failures_while_healthy(void **state)
+static void status_page_warns_of_failures_while_healthy(void **)
 {
 	struct metrics m = full_sample();
 
-	(void)state;
 	m.archives[VERDICT_DAMAGED] = 0;
 	assert_false(html_has(&m, "class=\"failing\""));
 	m.consecutive_failures = 2;
@@ -648,11 +631,10 @@ static void status_page_warns_of_failures_while_healthy(void **state)
 	assert_false(html_has(&m, "class=\"failing\""));
 }
 
-static void status_page_claims_no_changes_that_it_lacks(void **state)
+static void status_page_claims_no_changes_that_it_lacks(void **)
 {
 	struct metrics m = full_sample();
 
-	(void)state;
 	m.changes.revision = 0;
 	assert_true(html_has(&m, "nothing recorded since startup"));
 	assert_false(html_has(&m, "complete until"));
@@ -664,7 +646,7 @@ static void status_page_claims_no_changes_that_it_lacks(void **state)
 	                     "mounted"));
 }
 
-static void status_page_lists_a_truncated_archive(void **state)
+static void status_page_lists_a_truncated_archive(void **)
 {
 	struct catalog_entry cut = {
 		.name = "cut.tar.zst", .kind = CATALOG_NO_INDEX,
@@ -672,7 +654,6 @@ static void status_page_lists_a_truncated_archive(void **state)
 	};
 	struct metrics m = sample();
 
-	(void)state;
 	metrics_update_dir(&m, &(struct catalog){ &cut, 1 });
 	assert_true(html_has(&m, "<td class=\"warning\">not-checked"));
 	assert_true(html_has(&m, "<td>cut.tar.zst\n"));
@@ -691,12 +672,11 @@ static bool json_has(const struct metrics *m, const char *text)
 
 #define NAS(metric) "lifeboat_destination_" metric "{destination=\"nas\"}"
 
-static void exports_what_a_destination_restores(void **state)
+static void exports_what_a_destination_restores(void **)
 {
 	struct metrics m = full_sample();
 	struct metrics_destination *d = &m.dests[0];
 
-	(void)state;
 	d->changes.every_ms = 10000;
 	has(page(&m), NAS("healthy") " 1");
 	has(page(&m), NAS("recoverable") " 1");
@@ -716,12 +696,11 @@ static void exports_what_a_destination_restores(void **state)
 	assert_true(html_has(&m, "&middot; restores nothing"));
 }
 
-static void check_that_did_not_run_has_not_passed(void **state)
+static void check_that_did_not_run_has_not_passed(void **)
 {
 	struct metrics m = full_sample();
 	struct metrics_destination *d = &m.dests[0];
 
-	(void)state;
 	m.changes.verified = MANIFEST_SKIPPED;
 	assert_null(strstr(page(&m), "lifeboat_changes_verified"));
 	assert_true(json_has(&m, "\"verified\": \"skipped\""));
@@ -742,12 +721,11 @@ static void check_that_did_not_run_has_not_passed(void **state)
 }
 
 /* The axis spans 42 hours: 40 of history, and a margin at each end. */
-static void chart_draws_each_item_at_its_time(void **state)
+static void chart_draws_each_item_at_its_time(void **)
 {
 	const int64_t hour_ms = H * 1000, now_ms = NOW * 1000;
 	struct metrics m = sample();
 
-	(void)state;
 	m.history = (struct inventory_history){
 		.spans.list = {
 			{ now_ms - 40 * hour_ms, now_ms - 20 * hour_ms },
@@ -772,13 +750,12 @@ static void chart_draws_each_item_at_its_time(void **state)
 	assert_true(html_has(&m, "gap\" style=\"left:83.33%;width:14.29%"));
 }
 
-static void largest_page_fits_into_a_response(void **state)
+static void largest_page_fits_into_a_response(void **)
 {
 	struct metrics m = full_sample();
 	struct inventory_history *h = &m.dests[0].inventory.history;
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	while (h->snapshot_count < INVENTORY_MARKS)
 		h->snapshots[h->snapshot_count++] =
 			(struct inventory_mark){ NOW, VERDICT_NOT_CHECKED };
@@ -810,9 +787,8 @@ static void check_route(const char *path, unsigned status, const char *type,
 	buf_close(&a.body);
 }
 
-static void serves_pages(void **state)
+static void serves_pages(void **)
 {
-	(void)state;
 	check_route("/metrics", 200, "text/plain; version=0.0.4; charset=utf-8",
 	            "# HELP ");
 	check_route("/healthz", 503, NULL, "failing: ");

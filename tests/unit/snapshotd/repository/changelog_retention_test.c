@@ -26,7 +26,7 @@ static int64_t end(const struct prune_plan *plan, int64_t keep_s,
 	return changelog_retention_end(plan, NOW, keep_s, gap_s);
 }
 
-static void keeps_what_the_window_needs(void **state)
+static void keeps_what_the_window_needs(void **)
 {
 	struct retention_entry all[] = {
 		taken(90 * H, false, VERDICT_VERIFIED), /* pruned now */
@@ -38,7 +38,6 @@ static void keeps_what_the_window_needs(void **state)
 	};
 	const struct prune_plan plan = { .entries = all, .count = 6 };
 
-	(void)state;
 	/* Restoring to 24 hours ago needs the snapshot from 36 hours ago. */
 	assert_int_equal(end(&plan, 24 * H, GAP), NOW - 36 * H);
 	assert_int_equal(end(&plan, 20 * H, GAP), NOW - 20 * H);
@@ -51,7 +50,7 @@ static void keeps_what_the_window_needs(void **state)
 	assert_int_equal(end(&plan, 24 * H, GAP), NOW - 48 * H);
 }
 
-static void exempt_snapshot_does_not_keep_change_log(void **state)
+static void exempt_snapshot_does_not_keep_change_log(void **)
 {
 	struct retention_entry all[] = {
 		taken(200 * H, true, VERDICT_VERIFIED), /* a named snapshot */
@@ -59,7 +58,6 @@ static void exempt_snapshot_does_not_keep_change_log(void **state)
 	};
 	struct prune_plan plan = { .entries = all, .count = 2 };
 
-	(void)state;
 	assert_int_equal(end(&plan, 24 * H, GAP), NOW - 12 * H);
 	/* It does if snapshots are that rare, or if it is the newest. */
 	assert_int_equal(end(&plan, 24 * H, 190 * H),
@@ -69,7 +67,7 @@ static void exempt_snapshot_does_not_keep_change_log(void **state)
 	                 NOW - 200 * H);
 }
 
-static void outage_does_not_shorten_the_window(void **state)
+static void outage_does_not_shorten_the_window(void **)
 {
 	struct retention_entry all[] = {
 		taken(60 * H, true, VERDICT_VERIFIED),
@@ -80,7 +78,6 @@ static void outage_does_not_shorten_the_window(void **state)
 	const struct retention_rules rules = { .count = 2 };
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(end(&plan, 24 * H, GAP), NOW - 60 * H);
 	/* No snapshot at all was taken in between. */
 	plan.count = 2;
@@ -88,12 +85,11 @@ static void outage_does_not_shorten_the_window(void **state)
 	assert_int_equal(end(&plan, 24 * H, GAP), NOW - 60 * H);
 }
 
-static void keeps_all_without_a_snapshot(void **state)
+static void keeps_all_without_a_snapshot(void **)
 {
 	struct retention_entry all[] = { taken(H, true, VERDICT_UNPROVEN) };
 	const struct prune_plan plan = { .entries = all, .count = 1 };
 
-	(void)state;
 	assert_true(end(&plan, H, GAP) == INT64_MIN);
 }
 
@@ -158,9 +154,8 @@ static bool is_pruned(int64_t begun_ago, int64_t written_ago, uint64_t after)
 	return n > 0;
 }
 
-static void slow_clock_does_not_expire_logs(void **state)
+static void slow_clock_does_not_expire_logs(void **)
 {
-	(void)state;
 	assert_false(is_pruned(201 * H, 200 * H, 250));
 	assert_true(is_pruned(201 * H, 200 * H, 150));
 	/* The clock was set back while the file was open. */
@@ -170,9 +165,8 @@ static void slow_clock_does_not_expire_logs(void **state)
 	assert_true(is_pruned(36 * H, 35 * H, 200));
 }
 
-static void only_the_default_window_gives_way(void **state)
+static void only_the_default_window_gives_way(void **)
 {
-	(void)state;
 	settings.changes_ms = 72 * H * 1000;
 	settings.is_default_window = true;
 	/* The expired snapshot that starts the window is kept. */

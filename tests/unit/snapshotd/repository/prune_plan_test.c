@@ -35,9 +35,8 @@ static struct retention_rules rules;
 static int64_t now;
 static bool is_lost, is_extra, lacks_space, shortens_window;
 
-static int setup(void **state)
+static int setup(void **)
 {
-	(void)state;
 	bucket.count = original_count = 0;
 	is_extra = lacks_space = false;
 	now = START;
@@ -126,11 +125,10 @@ static size_t count_since(const struct cluster *c, int64_t since)
 	return n;
 }
 
-static void rules_count_rounds(void **state)
+static void rules_count_rounds(void **)
 {
 	struct cluster c = { .series = 10, .revision = 100 };
 
-	(void)state;
 	rules = (struct retention_rules){ .count = 3 };
 	run_rounds(&c, 7);
 	assert_int_equal(bucket.count, 3 * NODES);
@@ -168,13 +166,12 @@ static void lost_cluster_is_kept_after_it_is_outgrown(void **state)
 	}
 }
 
-static void node_that_missed_the_loss_deletes_nothing(void **state)
+static void node_that_missed_the_loss_deletes_nothing(void **)
 {
 	struct cluster old = { .series = 10, .revision = 9000 };
 	struct cluster new = { .series = 20, .revision = 10 };
 	struct catalog_entry last;
 
-	(void)state;
 	run_rounds(&old, 4);
 	last = files[bucket.count - 1];
 	run_rounds(&new, 1);
@@ -183,12 +180,11 @@ static void node_that_missed_the_loss_deletes_nothing(void **state)
 	assert_int_equal(count_since(&old, 0), 4 * NODES);
 }
 
-static void loss_is_reported_until_it_is_accepted(void **state)
+static void loss_is_reported_until_it_is_accepted(void **)
 {
 	struct cluster old = { .series = 10, .revision = 9000 };
 	struct cluster new = { .series = 20, .revision = 10, .uid = 2 };
 
-	(void)state;
 	run_rounds(&old, 2);
 	run_rounds(&new, 1);
 	new = (struct cluster){ .series = 30, .revision = 40, .uid = 3 };
@@ -204,12 +200,11 @@ static void loss_is_reported_until_it_is_accepted(void **state)
 	assert_int_equal(count_since(&old, 0), 2 * NODES);
 }
 
-static void unreadable_start_does_not_join_timelines(void **state)
+static void unreadable_start_does_not_join_timelines(void **)
 {
 	struct cluster old = { .series = 10, .revision = 100 };
 	struct cluster new = { .series = 20, .revision = 10 };
 
-	(void)state;
 	run_rounds(&old, 1);
 	run_rounds(&new, 20);
 	for (size_t i = NODES; i < 2 * NODES; i++)
@@ -282,11 +277,10 @@ static void a_wrong_clock_neither_adds_nor_keeps_rounds(void **state)
 }
 
 /* A copy that was written again no longer shows when it first arrived. */
-static void a_lone_snapshot_does_not_end_its_day(void **state)
+static void a_lone_snapshot_does_not_end_its_day(void **)
 {
 	struct cluster c = { .series = 10, .revision = 100 };
 
-	(void)state;
 	rules = (struct retention_rules){ .daily = 3 };
 	run_rounds(&c, 1);
 	c.skew_s[1] = -7 * HOUR;
@@ -299,11 +293,10 @@ static void a_lone_snapshot_does_not_end_its_day(void **state)
 	assert_int_equal(bucket.count, 3 * NODES);
 }
 
-static void last_node_prunes_alone_but_not_after_a_jump(void **state)
+static void last_node_prunes_alone_but_not_after_a_jump(void **)
 {
 	struct cluster c = { .series = 10, .revision = 100 };
 
-	(void)state;
 	run_rounds(&c, 8);
 	c.is_down[1] = c.is_down[2] = true;
 	run_rounds(&c, 8);
@@ -365,11 +358,10 @@ static void pruned_copies_are_not_uploaded_again(void **state)
 	}
 }
 
-static void misdated_copies_are_replaced_until_they_expire(void **state)
+static void misdated_copies_are_replaced_until_they_expire(void **)
 {
 	struct cluster c = { .series = 10, .revision = 90000 };
 
-	(void)state;
 	rules.age_ms = 42 * HOUR * 1000;
 	run_rounds(&c, 6);
 	c.skew_s[1] = -400 * DAY;
@@ -446,11 +438,10 @@ static void take_extras(struct cluster *c, unsigned count)
 	is_extra = false;
 }
 
-static void extra_snapshots_expire_and_displace_none(void **state)
+static void extra_snapshots_expire_and_displace_none(void **)
 {
 	struct cluster c = { .series = 1, .uid = 1, .revision = 100 };
 
-	(void)state;
 	rules = (struct retention_rules){ .count = 2, .hourly = 2 };
 	run_rounds(&c, 3);
 	take_extras(&c, 65);
@@ -468,7 +459,7 @@ static void extra_snapshots_expire_and_displace_none(void **state)
 	assert_int_equal(count_files(true), 1);
 }
 
-static void a_count_of_six_covers_the_default_window(void **state)
+static void a_count_of_six_covers_the_default_window(void **)
 {
 	struct cluster c = { .series = 1, .uid = 1, .revision = 100 };
 	const struct settings s = {
@@ -482,7 +473,6 @@ static void a_count_of_six_covers_the_default_window(void **state)
 	struct err e = ERR_INIT;
 	struct prune_plan plan;
 
-	(void)state;
 	rules = (struct retention_rules){ .count = 8 };
 	run_rounds(&c, 8);
 	name_make(log.name, START, "m0", 1);
@@ -497,11 +487,10 @@ static void a_count_of_six_covers_the_default_window(void **state)
 	}
 }
 
-static void a_replaced_timeline_keeps_its_last_extra(void **state)
+static void a_replaced_timeline_keeps_its_last_extra(void **)
 {
 	struct cluster c = { .series = 1, .uid = 1, .revision = 100 };
 
-	(void)state;
 	run_rounds(&c, 2);
 	take_extras(&c, 5);
 	c.restores++;

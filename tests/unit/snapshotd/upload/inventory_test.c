@@ -22,21 +22,19 @@ static struct recovery_points_spans extend_log_of(int64_t until_ms)
 	return v.history.spans;
 }
 
-static void a_snapshot_ahead_of_the_log_leaves_no_gap(void **state)
+static void a_snapshot_ahead_of_the_log_leaves_no_gap(void **)
 {
 	const struct recovery_points_spans s = extend_log_of(2000);
 
-	(void)state;
 	assert_int_equal(s.count, 1);
 	assert_int_equal(s.list[0].from_ms, 1000);
 	assert_int_equal(s.list[0].until_ms, 9000);
 }
 
-static void a_log_that_began_later_keeps_the_gap(void **state)
+static void a_log_that_began_later_keeps_the_gap(void **)
 {
 	const struct recovery_points_spans s = extend_log_of(4000);
 
-	(void)state;
 	assert_int_equal(s.count, 2);
 	assert_int_equal(s.list[1].from_ms, 5000);
 }

@@ -10,13 +10,12 @@
 
 #define HOUR_MS INT64_C(3600000)
 
-static void pauses_double_up_to_a_day_and_are_forgotten(void **state)
+static void pauses_double_up_to_a_day_and_are_forgotten(void **)
 {
 	static const int64_t hours[] = { 0, 5, 10, 20, 24, 24 };
 	struct throttle t = { .count = 0 };
 	int64_t now = 1;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(hours); i++) {
 		assert_int_equal(throttle_wait_ms(&t, 5 * HOUR_MS, now),
 		                 hours[i] * HOUR_MS);

@@ -18,11 +18,11 @@ static const void *id_of(const struct buf *b)
 	return world_keep(b->data, b->len);
 }
 
-__typeof__(cert_matches) __real_cert_matches;
-__typeof__(cert_share_key) __real_cert_share_key;
-__typeof__(cert_is_for) __real_cert_is_for;
-__typeof__(cert_has_subject) __real_cert_has_subject;
-__typeof__(cert_read) __real_cert_read;
+typeof(cert_matches) __real_cert_matches;
+typeof(cert_share_key) __real_cert_share_key;
+typeof(cert_is_for) __real_cert_is_for;
+typeof(cert_has_subject) __real_cert_has_subject;
+typeof(cert_read) __real_cert_read;
 
 FAKE(bool, cert_matches, const struct cert_pair *p)
 {

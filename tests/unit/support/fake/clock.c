@@ -23,7 +23,7 @@ struct coroutine {
 };
 
 static ucontext_t scheduler;
-static __thread struct coroutine *current;
+static thread_local struct coroutine *current;
 static void *(*work)(void *arg), *work_arg;
 
 /* Let the other coroutines run. */
@@ -77,7 +77,7 @@ FAKE(int, sem_wait, sem_t *s)
 
 /* ---- threads ---- */
 
-__typeof__(pthread_create) __real_pthread_create;
+typeof(pthread_create) __real_pthread_create;
 
 /* fork() does not copy threads.  Refuse the one that would run while the hosts
  * are connected; the command then does that work itself. */

@@ -213,11 +213,10 @@ static int download(struct request *r)
 }
 
 static int pull_all(void *arg, const void **out_data, size_t *out_len,
-                    struct err *e)
+                    struct err *)
 {
 	struct buf *body = arg;
 
-	(void)e;
 	*out_data = body->data;
 	*out_len = body->len;
 	body->len = 0;
@@ -391,7 +390,7 @@ int docker_serve(struct request *r)
 
 const char *docker_describe(const struct request *r, bool *out_auxiliary)
 {
-	static __thread char text[200];
+	static thread_local char text[200];
 	char name[512];
 	const char *verb = split_path(r->path, name), *args;
 	const struct process *p;

@@ -647,9 +647,8 @@ void scenario_save(void)
 	(void)memcpy(&saved, &world, sizeof(world));
 }
 
-int scenario_reset(void **state)
+int scenario_reset(void **)
 {
-	(void)state;
 	(void)memcpy(&world, &saved, sizeof(world));
 	scenario_options = (struct scenario_options){ .invariant = NULL };
 	context = NULL;

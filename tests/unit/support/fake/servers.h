@@ -17,7 +17,7 @@
 #define HELPER "lifeboat-onhost"
 
 #define EACH(item, array) \
-	for (__typeof__((array)[0]) *item = (array); \
+	for (typeof((array)[0]) *item = (array); \
 	     item < (array) + sizeof(array) / sizeof((array)[0]); item++)
 
 /* ---- scenario.c ---- */

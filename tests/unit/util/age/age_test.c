@@ -28,12 +28,11 @@ struct memory {
 };
 
 static int read_memory(void *arg, void *to, size_t room, size_t *out_len,
-                       struct err *e)
+                       struct err *)
 {
 	struct memory *m = arg;
 	size_t left = m->len - m->at;
 
-	(void)e;
 	*out_len = left < room ? left : room;
 	(void)memcpy(to, m->data + m->at, *out_len);
 	m->at += *out_len;
@@ -125,13 +124,12 @@ static void check(const char *name, const char *text, size_t len)
 	age_key_clear(&own);
 }
 
-static void passes_the_age_test_vectors(void **state)
+static void passes_the_age_test_vectors(void **)
 {
 	struct archive *a = archive_read_new();
 	struct archive_entry *en;
 	size_t seen = 0;
 
-	(void)state;
 	archive_read_support_filter_all(a);
 	archive_read_support_format_tar(a);
 	assert_int_equal(archive_read_open_filename(
@@ -176,7 +174,7 @@ static void encrypt(const struct age_keys *to, const struct age_note *note,
 	age_file_close(&f);
 }
 
-static void every_recipient_can_decrypt(void **state)
+static void every_recipient_can_decrypt(void **)
 {
 	static const size_t sizes[] = {
 		0, 1, 65535, 65536, 65537, 131072, 200000,
@@ -187,7 +185,6 @@ static void every_recipient_can_decrypt(void **state)
 	char want[DIGEST_HEX + 1];
 	struct err e = ERR_INIT;
 
-	(void)state;
 	read_key(&own, SECRET);
 	assert_int_equal(age_key_add(&to, "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3"
 	                             "j2elw8zmrj2kg5sfn9aqmcac8p", &e), 0);
@@ -219,14 +216,13 @@ static void every_recipient_can_decrypt(void **state)
 	age_key_clear(&other);
 }
 
-static void note_is_public_and_authenticated(void **state)
+static void note_is_public_and_authenticated(void **)
 {
 	static const size_t sizes[] = { 0, 1, 47, 48, 49, 96, 5000 };
 	struct age_keys to = AGE_KEYS_INIT, own = to;
 	char data[5000], word[AGE_HEADER_WORD], hex[DIGEST_HEX + 1];
 	struct err e = ERR_INIT;
 
-	(void)state;
 	read_key(&own, SECRET);
 	assert_int_equal(age_key_add(&to, PUBLIC, &e), 0);
 	(void)memset(data, 'x', sizeof(data));
@@ -280,13 +276,12 @@ static bool opens(const struct buf *file, size_t cut,
 	return strcmp(decrypt(&m, own, hex), "success") == 0;
 }
 
-static void armor_is_read_only_if_complete(void **state)
+static void armor_is_read_only_if_complete(void **)
 {
 	static const char data[9000];
 	struct age_keys to = AGE_KEYS_INIT, own = to;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	read_key(&own, SECRET);
 	assert_int_equal(age_key_add(&to, PUBLIC, &e), 0);
 	/* Try every length of the last line. */
@@ -309,7 +304,7 @@ static void armor_is_read_only_if_complete(void **state)
 	age_key_clear(&own);
 }
 
-static void explains_unsupported_keys(void **state)
+static void explains_unsupported_keys(void **)
 {
 	static const struct { const char *text, *why; } all[] = {
 		{ SECRET, "is a secret key" },
@@ -322,7 +317,6 @@ static void explains_unsupported_keys(void **state)
 	};
 	struct age_keys k = AGE_KEYS_INIT;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(all); i++) {
 		struct err e = ERR_INIT;
 

@@ -7,12 +7,11 @@
 
 #include "util/base/base64.h"
 
-static void decodes_exactly_the_alphabet_of_the_encoder(void **state)
+static void decodes_exactly_the_alphabet_of_the_encoder(void **)
 {
 	struct buf again = BUF_INIT(BUF_MAX_LINE);
 	unsigned accepted = 0;
 
-	(void)state;
 	for (unsigned c = 0; c < 256; c++) {
 		const char text[] = { 'A', (char)c, 'A', 'A', '\0' };
 		unsigned char bytes[3];

@@ -8,7 +8,7 @@
 
 #include "util/base/clock.h"
 
-static void formats(void **state)
+static void formats(void **)
 {
 	static const struct {
 		int64_t s;
@@ -24,7 +24,6 @@ static void formats(void **state)
 	};
 	char text[CLOCK_TEXT];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		int64_t ns = cases[i].s * CLOCK_NS, back = -1;
 		struct err e = ERR_INIT;
@@ -44,7 +43,7 @@ static void formats(void **state)
 	assert_string_equal(text, "1970-01-01T00:00:00Z");
 }
 
-static void parses_every_form(void **state)
+static void parses_every_form(void **)
 {
 	static const struct {
 		const char *text;
@@ -64,7 +63,6 @@ static void parses_every_form(void **state)
 		{ "1970-01-01T01:00:00+01:00", 0, 0 },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = ERR_INIT;
 		int64_t ns = -1;
@@ -74,7 +72,7 @@ static void parses_every_form(void **state)
 	}
 }
 
-static void rejects_invalid_times(void **state)
+static void rejects_invalid_times(void **)
 {
 	static const char *const cases[] = {
 		"", " ", "now", "2026-11-23", "2026-11-23 05:06:07Z",
@@ -94,7 +92,6 @@ static void rejects_invalid_times(void **state)
 		"2263-01-01T00:00:00Z", "9999-12-31T23:59:59Z",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = ERR_INIT;
 		char want[160] = "invalid time '";
@@ -109,11 +106,10 @@ static void rejects_invalid_times(void **state)
 	}
 }
 
-static void runs_forward(void **state)
+static void runs_forward(void **)
 {
 	int64_t wall = clock_wall_ns(), mono = clock_monotonic_ms();
 
-	(void)state;
 	assert_true(wall > INT64_C(1700000000) * CLOCK_NS);
 	assert_true(mono >= 0);
 	assert_true(clock_monotonic_ms() >= mono);

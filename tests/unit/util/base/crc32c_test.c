@@ -21,20 +21,18 @@ static uint32_t by_definition(const unsigned char *p, size_t len)
 	return ~crc;
 }
 
-static void known_values(void **state)
+static void known_values(void **)
 {
-	(void)state;
 	assert_int_equal(crc32c_update(0, "123456789", 9), 0xe3069283u);
 	assert_int_equal(crc32c_update(0, "key", 3), 0x40a4756du);
 	assert_int_equal(crc32c_update(0, "", 0), 0);
 }
 
-static void every_length_and_split(void **state)
+static void every_length_and_split(void **)
 {
 	static unsigned char data[9000];
 	unsigned seed = 7;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(data); i++)
 		data[i] = (unsigned char)(rand_r(&seed) >> 8);
 	for (size_t len = 0; len <= sizeof(data); len += 1 + len / 16) {
@@ -53,13 +51,12 @@ static void every_length_and_split(void **state)
 	}
 }
 
-static void combine_over_gibibytes(void **state)
+static void combine_over_gibibytes(void **)
 {
 	static const unsigned char zero[1 << 16];
 	uint32_t a = crc32c_update(0, "x", 1), all = a, tail = 0;
 	uint64_t len = 0;
 
-	(void)state;
 	for (int i = 0; i < 1000; i++, len += sizeof(zero)) {
 		all = crc32c_update(all, zero, sizeof(zero));
 		tail = crc32c_update(tail, zero, sizeof(zero));

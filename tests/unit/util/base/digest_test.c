@@ -8,14 +8,13 @@
 
 #include "util/base/digest.h"
 
-static void chunked_input_gives_known_digest(void **state)
+static void chunked_input_gives_known_digest(void **)
 {
 	struct digest d = DIGEST_INIT;
 	unsigned char a[DIGEST_LEN], b[DIGEST_LEN];
 	char hex[DIGEST_HEX + 1];
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (int round = 0; round < 2; round++) {
 		assert_int_equal(digest_init(&d, &e), 0);
 		digest_update(&d, "a", 1);
@@ -32,11 +31,10 @@ static void chunked_input_gives_known_digest(void **state)
 	digest_clear(&d);
 }
 
-static void hex_is_read_strictly(void **state)
+static void hex_is_read_strictly(void **)
 {
 	unsigned char v[2] = { 1, 2 };
 
-	(void)state;
 	assert_false(digest_unhex("0g00", v, 2));
 	assert_false(digest_unhex("00", v, 2));
 	assert_false(digest_unhex("000000", v, 2));
@@ -46,12 +44,11 @@ static void hex_is_read_strictly(void **state)
 	assert_int_equal(v[1], 9);
 }
 
-static void random_bytes_differ(void **state)
+static void random_bytes_differ(void **)
 {
-	unsigned char a[32] = { 0 }, b[32] = { 0 };
+	unsigned char a[32] = {}, b[32] = {};
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(digest_random(a, sizeof(a), &e), 0);
 	assert_int_equal(digest_random(b, sizeof(b), &e), 0);
 	assert_memory_not_equal(a, b, sizeof(a));

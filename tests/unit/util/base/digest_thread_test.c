@@ -21,13 +21,12 @@ static size_t draw(size_t below)
 }
 
 /* Feed chunks of any size, some of them stable. */
-static void matches_the_plain_digest(void **state_)
+static void matches_the_plain_digest(void **)
 {
 	unsigned char *all = malloc(SIZE), *piece = malloc(SIZE);
 	unsigned char want[DIGEST_LEN], got[DIGEST_LEN];
 	struct err e = ERR_INIT;
 
-	(void)state_;
 	assert_non_null(all);
 	assert_non_null(piece);
 	for (size_t i = 0; i < SIZE; i++)
@@ -57,13 +56,12 @@ static void matches_the_plain_digest(void **state_)
 	free(piece);
 }
 
-static void can_be_abandoned(void **state_)
+static void can_be_abandoned(void **)
 {
 	struct digest_thread b = DIGEST_THREAD_INIT;
 	struct err e = ERR_INIT;
 	unsigned char *all = calloc(1, SIZE);
 
-	(void)state_;
 	assert_non_null(all);
 	assert_int_equal(digest_thread_start(&b, &e), 0);
 	digest_thread_update(&b, all, SIZE, true);

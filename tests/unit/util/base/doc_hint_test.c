@@ -27,17 +27,16 @@ static struct err hinted(struct http_errors failure)
 	return e;
 }
 
-static void refused_connection_refers_to_the_runbook(void **state)
+static void refused_connection_refers_to_the_runbook(void **)
 {
 	const struct err e = hinted((struct http_errors){
 		.what = HTTP_ERRORS_CONNECT, .sys = ECONNREFUSED,
 	});
 
-	(void)state;
 	assert_non_null(strstr(ERR_TEXT(&e), RUNBOOK_HINT));
 }
 
-static void tls_failures_refer_to_the_settings(void **state)
+static void tls_failures_refer_to_the_settings(void **)
 {
 	static const struct http_errors failures[] = {
 		{ .what = HTTP_ERRORS_TLS, .verify = UNKNOWN_ISSUER },
@@ -45,7 +44,6 @@ static void tls_failures_refer_to_the_settings(void **state)
 		{ .what = HTTP_ERRORS_OUR_TLS },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(failures); i++) {
 		const struct err e = hinted(failures[i]);
 
@@ -54,14 +52,13 @@ static void tls_failures_refer_to_the_settings(void **state)
 	}
 }
 
-static void a_specific_tls_hint_is_enough(void **state)
+static void a_specific_tls_hint_is_enough(void **)
 {
 	const struct err e = hinted((struct http_errors){
 		.what = HTTP_ERRORS_TLS, .verify = UNKNOWN_ISSUER,
 		.no_ca = true,
 	});
 
-	(void)state;
 	assert_non_null(strstr(ERR_TEXT(&e), "\nhint: no CA was given"));
 	assert_null(strstr(ERR_TEXT(&e), RUNBOOK_HINT));
 	assert_null(strstr(ERR_TEXT(&e), TLS_HINT));

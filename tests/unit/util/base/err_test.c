@@ -13,9 +13,8 @@
 
 #define OLDER "use --revision 7"
 
-static void no_message_displaces_a_hint(void **state)
+static void no_message_displaces_a_hint(void **)
 {
-	(void)state;
 	for (int len = 900; len < ERR_MESSAGE_MAX + 10; len++) {
 		struct err e = ERR_INIT;
 		struct err_record r;
@@ -35,11 +34,10 @@ static void no_message_displaces_a_hint(void **state)
 	}
 }
 
-static void a_cut_hint_does_not_look_complete(void **state)
+static void a_cut_hint_does_not_look_complete(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	(void)err_set(&e, ERR_USAGE, "x");
 	(void)err_hint(&e, "%*s", ERR_HINTS_MAX - 7, "--revision 1234");
 	assert_true(str_has_suffix(ERR_TEXT(&e), "...(truncated)"));
@@ -55,11 +53,10 @@ static bool offers_older_data(struct err e)
 	return offers;
 }
 
-static void only_a_loss_leads_to_older_data(void **state)
+static void only_a_loss_leads_to_older_data(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (enum err_cause c = 0; c <= ERR_CAUSE_DAMAGED; c++) {
 		(void)err_set(&e, ERR_CORRUPT, "x");
 		(void)err_fallback(&e, OLDER);
@@ -79,12 +76,11 @@ static void only_a_loss_leads_to_older_data(void **state)
 	}
 }
 
-static void another_process_gets_the_cause_and_the_hints(void **state)
+static void another_process_gets_the_cause_and_the_hints(void **)
 {
 	struct err sent = ERR_INIT, got = ERR_INIT;
 	int ends[2];
 
-	(void)state;
 	assert_int_equal(pipe(ends), 0);
 	for (enum err_cause c = 0; c <= ERR_CAUSE_DAMAGED; c++) {
 		char output[ERR_TEXT_MAX] = "";

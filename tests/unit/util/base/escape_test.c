@@ -16,17 +16,15 @@ static void is_shown(const char *text, const char *as)
 	assert_string_equal(escape_name(text, out), as);
 }
 
-static void test_plain_text_stays(void **state)
+static void test_plain_text_stays(void **)
 {
-	(void)state;
 	is_shown("", "");
 	is_shown("a \"b\" \\ c", "a \"b\" \\ c");
 	is_shown("\xc3\x9c" "ber-\xe5\xa4\x9c", "\xc3\x9c" "ber-\xe5\xa4\x9c");
 }
 
-static void test_controls_are_escaped(void **state)
+static void test_controls_are_escaped(void **)
 {
-	(void)state;
 	is_shown("a\nb\tc", "a\\x0ab\\x09c");
 	is_shown("\x1b[31m", "\\x1b[31m");
 	is_shown("\x7f", "\\x7f");
@@ -34,19 +32,17 @@ static void test_controls_are_escaped(void **state)
 	is_shown("\xe2\x80\xa8", "\\xe2\\x80\\xa8");    /* line separator */
 }
 
-static void test_invalid_utf8_is_escaped(void **state)
+static void test_invalid_utf8_is_escaped(void **)
 {
-	(void)state;
 	is_shown("bad\xff", "bad\\xff");
 	is_shown("\xc3", "\\xc3");
 	is_shown("\xe5\xa4", "\\xe5\\xa4");
 }
 
-static void test_long_text_is_truncated(void **state)
+static void test_long_text_is_truncated(void **)
 {
 	char text[2 * ESCAPE_MAX], out[ESCAPE_MAX];
 
-	(void)state;
 	for (int c = 1; c < 256; c += 64) {
 		(void)memset(text, c, sizeof(text) - 1);
 		text[sizeof(text) - 1] = '\0';
@@ -58,9 +54,8 @@ static void test_long_text_is_truncated(void **state)
 	assert_int_equal(strlen(escape_name(text, out)), 4 * 255);
 }
 
-static void test_width_counts_characters(void **state)
+static void test_width_counts_characters(void **)
 {
-	(void)state;
 	assert_int_equal(escape_width(""), 0);
 	assert_int_equal(escape_width("abc"), 3);
 	assert_int_equal(escape_width("\xc3\x9c" "b"), 2);

@@ -19,15 +19,13 @@ enum { STAMP = 20 };                    /* "2026-11-23T05:06:07Z" */
 static int ends[2];
 static char got[2 * LOG_LINE_MAX];
 
-static int open_pipe(void **state)
+static int open_pipe(void **)
 {
-	(void)state;
 	return pipe2(ends, O_NONBLOCK);
 }
 
-static int close_pipe(void **state)
+static int close_pipe(void **)
 {
-	(void)state;
 	log_init(-1, LOG_INFO_LINE, false);
 	(void)close(ends[0]);
 	(void)close(ends[1]);
@@ -68,9 +66,8 @@ static char *json_value(const char *text)
 	return at + 4;
 }
 
-static void writes_text(void **state)
+static void writes_text(void **)
 {
-	(void)state;
 	log_init(ends[1], LOG_DEBUG_LINE, false);
 	log_say(LOG_INFO_LINE, "snapshot", LOG_TEXT("name", "a.db"),
 	        LOG_U64("rev", UINT64_MAX), LOG_I64("skew", -3),
@@ -84,9 +81,8 @@ static void writes_text(void **state)
 	assert_string_equal(line(), " error stop\n");
 }
 
-static void quotes_text(void **state)
+static void quotes_text(void **)
 {
-	(void)state;
 	log_init(ends[1], LOG_DEBUG_LINE, false);
 	log_say(LOG_DEBUG_LINE, "e", LOG_TEXT("a", ""), LOG_TEXT("b", "x y"),
 	        LOG_TEXT("c", "x=y"), LOG_TEXT("d", "say \"\\\""),
@@ -100,7 +96,7 @@ static void quotes_text(void **state)
 	                    "h=\"\\u009b\\u2028\" i=\"-\"\n");
 }
 
-static void writes_json(void **state)
+static void writes_json(void **)
 {
 	struct json *j = NULL;
 	struct err e = ERR_INIT;
@@ -108,7 +104,6 @@ static void writes_json(void **state)
 	uint64_t u;
 	int64_t i;
 
-	(void)state;
 	log_init(ends[1], LOG_DEBUG_LINE, true);
 	log_say(LOG_WARN_LINE, "snapshot", LOG_TEXT("name", "a \"b\"\n"),
 	        LOG_U64("rev", UINT64_MAX), LOG_U64("small", 12),
@@ -136,9 +131,8 @@ static void writes_json(void **state)
 	                       "\"took_ms\":5,\"good\":true,\"none\":null}\n"));
 }
 
-static void escapes_json(void **state)
+static void escapes_json(void **)
 {
-	(void)state;
 	log_init(ends[1], LOG_DEBUG_LINE, true);
 	assert_string_equal(json_value(""), "\"\"}\n");
 	assert_string_equal(json_value("\\\x1b\x7f"),
@@ -150,7 +144,7 @@ static void escapes_json(void **state)
 
 /* Try every length around the limit, as text and JSON, with and without
  * escapes. The result must be one complete line, and JSON must stay valid. */
-static void truncates_long_lines(void **state)
+static void truncates_long_lines(void **)
 {
 	char text[LOG_LINE_MAX + 100];
 	struct err e = ERR_INIT;
@@ -158,7 +152,6 @@ static void truncates_long_lines(void **state)
 	size_t len, n;
 	bool told;
 
-	(void)state;
 	for (int mode = 0; mode < 4; mode++) {
 		log_init(ends[1], LOG_DEBUG_LINE, mode & 1);
 		(void)memset(text, mode & 2 ? '\n' : 'x', sizeof(text));
@@ -184,9 +177,8 @@ static void truncates_long_lines(void **state)
 	}
 }
 
-static void filters_by_level(void **state)
+static void filters_by_level(void **)
 {
-	(void)state;
 	log_event(LOG_ERROR_LINE, "early", NULL, 0);
 	log_init(ends[1], LOG_WARN_LINE, false);
 	log_event(LOG_INFO_LINE, "no", NULL, 0);
@@ -195,9 +187,8 @@ static void filters_by_level(void **state)
 	assert_string_equal(line(), " warn  yes\n");
 }
 
-static void preserves_errno(void **state)
+static void preserves_errno(void **)
 {
-	(void)state;
 	log_init(ends[0], LOG_DEBUG_LINE, false); /* not writable */
 	errno = ENOTTY;
 	log_event(LOG_ERROR_LINE, "lost", NULL, 0);

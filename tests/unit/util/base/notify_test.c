@@ -44,9 +44,8 @@ static const char *received(void)
 	return msg;
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
-	(void)state;
 	tempname(dir, sizeof(dir), "notify");
 	if (mkdtemp(dir) == NULL)
 		return -1;
@@ -54,9 +53,8 @@ static int setup(void **state)
 	return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-	(void)state;
 	if (peer >= 0)
 		(void)close(peer);
 	peer = -1;
@@ -67,12 +65,11 @@ static int teardown(void **state)
 	return rmdir(dir);
 }
 
-static void is_silent_without_a_manager(void **state)
+static void is_silent_without_a_manager(void **)
 {
 	struct notify n = NOTIFY_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(setenv("WATCHDOG_USEC", "5000000", 1), 0);
 	assert_int_equal(notify_open(&n, &e), 0);
 	assert_int_equal(n.watchdog_ms, 0);
@@ -82,14 +79,13 @@ static void is_silent_without_a_manager(void **state)
 	notify_close(&n);
 }
 
-static void speaks_the_protocol(void **state)
+static void speaks_the_protocol(void **)
 {
 	struct notify n = NOTIFY_INIT;
 	struct err e = ERR_INIT;
 	unsigned long long us = 0;
 	const char *m;
 
-	(void)state;
 	listen_on(path);
 	assert_int_equal(notify_open(&n, &e), 0);
 	assert_null(getenv("NOTIFY_SOCKET"));
@@ -111,13 +107,12 @@ static void speaks_the_protocol(void **state)
 	notify_close(&n);
 }
 
-static void finds_an_abstract_socket(void **state)
+static void finds_an_abstract_socket(void **)
 {
 	struct notify n = NOTIFY_INIT;
 	struct err e = ERR_INIT;
 	char name[64];
 
-	(void)state;
 	(void)snprintf(name, sizeof(name), "@lifeboat-test-%d", (int)getpid());
 	listen_on(name);
 	assert_int_equal(notify_open(&n, &e), 0);
@@ -126,14 +121,13 @@ static void finds_an_abstract_socket(void **state)
 	notify_close(&n);
 }
 
-static void cuts_a_long_status_between_characters(void **state)
+static void cuts_a_long_status_between_characters(void **)
 {
 	struct notify n = NOTIFY_INIT;
 	struct err e = ERR_INIT;
 	char text[NOTIFY_TEXT_MAX + 10];
 	const char *m;
 
-	(void)state;
 	listen_on(path);
 	assert_int_equal(notify_open(&n, &e), 0);
 	/* Each character has two bytes, and the limit falls inside the
@@ -167,11 +161,10 @@ static int64_t watchdog(const char *usec, const char *pid)
 	return ms;
 }
 
-static void reads_the_watchdog_timeout(void **state)
+static void reads_the_watchdog_timeout(void **)
 {
 	char pid[24];
 
-	(void)state;
 	listen_on(path);
 	(void)snprintf(pid, sizeof(pid), "%d", (int)getpid());
 	assert_int_equal(watchdog("60000000", NULL), 60000);
@@ -198,13 +191,12 @@ static void refused(const char *name, enum err_kind kind, const char *text)
 	notify_close(&n);
 }
 
-static void refuses_bad_addresses(void **state)
+static void refuses_bad_addresses(void **)
 {
 	char longer[200] = "/", want[256];
 	struct notify n = NOTIFY_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	refused("vsock:2:1", ERR_USAGE,
 	        "invalid NOTIFY_SOCKET address 'vsock:2:1'");
 	refused("@", ERR_USAGE, "invalid NOTIFY_SOCKET address '@'");

@@ -20,7 +20,7 @@ static void wait_for(struct proc *p)
 		(void)nanosleep(&pause, NULL);
 }
 
-static void a_program_is_heard_and_ends(void **state)
+static void a_program_is_heard_and_ends(void **)
 {
 	static const char *const talks[] = {
 		"sh", "-c", "echo one; echo two >&2; cat; exit 3", NULL,
@@ -30,7 +30,6 @@ static void a_program_is_heard_and_ends(void **state)
 	struct err e = ERR_INIT;
 	struct proc p;
 
-	(void)state;
 	assert_int_equal(proc_start(&p, talks, &e), 0);
 	wait_for(&p);
 	assert_int_equal(WEXITSTATUS(p.status), 3);
@@ -48,13 +47,12 @@ static void a_program_is_heard_and_ends(void **state)
 	buf_close(&end);
 }
 
-static void a_wait_for_a_program_has_a_deadline(void **state)
+static void a_wait_for_a_program_has_a_deadline(void **)
 {
 	static const char *const hangs[] = { "sleep", "60", NULL };
 	struct err e = ERR_INIT;
 	struct proc p;
 
-	(void)state;
 	assert_int_equal(proc_start(&p, hangs, &e), 0);
 	/* Any limit will do; this is the shortest. */
 	assert_int_equal(proc_wait(&p, "sleep", WAIT_LAST_CHANGES, &e), -1);
@@ -64,20 +62,19 @@ static void a_wait_for_a_program_has_a_deadline(void **state)
 	proc_stop(&p);
 }
 
-static void a_missing_program_is_named(void **state)
+static void a_missing_program_is_named(void **)
 {
 	static const char *const none[] = { "lifeboat-no-such-thing", NULL };
 	struct err e = ERR_INIT;
 	struct proc p;
 
-	(void)state;
 	assert_int_equal(proc_start(&p, none, &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);
 	assert_string_equal(ERR_TEXT(&e),
 	                    "program 'lifeboat-no-such-thing' not " "found");
 }
 
-static void a_secret_is_a_file_for_our_programs(void **state)
+static void a_secret_is_a_file_for_our_programs(void **)
 {
 	struct buf said = BUF_INIT(BUF_MAX_LINE);
 	struct memfile m;
@@ -85,7 +82,6 @@ static void a_secret_is_a_file_for_our_programs(void **state)
 	const char *argv[] = { "cat", NULL, NULL };
 	struct proc p;
 
-	(void)state;
 	assert_int_equal(memfile_open(&m, "key\n", 4, &e), 0);
 	argv[1] = m.path;
 	assert_int_equal(proc_start(&p, argv, &e), 0);
@@ -101,7 +97,7 @@ static void a_secret_is_a_file_for_our_programs(void **state)
 	buf_close(&said);
 }
 
-static void bytes_are_letters(void **state)
+static void bytes_are_letters(void **)
 {
 	static const struct {
 		const char *in, *out;
@@ -111,7 +107,6 @@ static void bytes_are_letters(void **state)
 	};
 	struct buf b = BUF_INIT(BUF_MAX_LINE);
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		buf_clear(&b);
 		base64_encode(&b, t[i].in, strlen(t[i].in), false);

@@ -26,11 +26,10 @@ static void shows(const struct progress *p, int64_t ms, size_t width,
 	assert_int_equal(n, strlen(want));
 }
 
-static void formats(void **state)
+static void formats(void **)
 {
 	struct progress p = PROGRESS_INIT;
 
-	(void)state;
 	p.label = "save";
 	p.total_bytes = 200 * MIB;
 	shows(&p, 0, 100, "save  [                    ]   0%  0 B/200.0 MiB");
@@ -52,12 +51,11 @@ static void formats(void **state)
 	shows(&p, 30000, 100, "save  300.0 MiB  10.0 MiB/s");
 }
 
-static void survives_extremes(void **state)
+static void survives_extremes(void **)
 {
 	struct progress p = PROGRESS_INIT;
 	char out[PROGRESS_WIDTH_MAX + 1], label[300];
 
-	(void)state;
 	p.label = "a\x1b[2J\n\xff";
 	p.done_bytes = 1;
 	p.total_bytes = UINT64_MAX;
@@ -74,14 +72,13 @@ static void survives_extremes(void **state)
 	assert_int_equal(strspn(out, "x"), 40);
 }
 
-static void writes_nothing_to_a_pipe(void **state)
+static void writes_nothing_to_a_pipe(void **)
 {
 	struct progress p = PROGRESS_INIT;
 	char got[16];
 	ssize_t n;
 	int ends[2];
 
-	(void)state;
 	assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
 	progress_add(&p, 5);
 	progress_end(&p);
@@ -94,7 +91,7 @@ static void writes_nothing_to_a_pipe(void **state)
 	assert_int_equal(n, -1);
 }
 
-static void limits_the_redraw_rate(void **state)
+static void limits_the_redraw_rate(void **)
 {
 	struct progress p = PROGRESS_INIT;
 	static char got[1 << 16];
@@ -103,7 +100,6 @@ static void limits_the_redraw_rate(void **state)
 	ssize_t n;
 	int ends[2];
 
-	(void)state;
 	assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
 	progress_start(&p, ends[1], "save", 300000, true);
 	for (int i = 0; i < 300000; i++)
@@ -126,14 +122,13 @@ static void limits_the_redraw_rate(void **state)
 	                       "293.0 KiB/293.0 KiB"));
 }
 
-static void brief_bars_are_erased(void **state)
+static void brief_bars_are_erased(void **)
 {
 	struct progress p = PROGRESS_INIT;
 	char got[600];
 	ssize_t n;
 	int ends[2];
 
-	(void)state;
 	assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
 	progress_start_brief(&p, ends[1], "read", 100, true);
 	progress_end(&p);
@@ -186,7 +181,7 @@ static ssize_t read_all(int fd, char *to, size_t room, size_t want)
 	return (ssize_t)have;
 }
 
-static void fits_the_terminal(void **state)
+static void fits_the_terminal(void **)
 {
 	struct progress p = PROGRESS_INIT;
 	struct winsize w = { .ws_row = 5, .ws_col = 12 };
@@ -195,7 +190,6 @@ static void fits_the_terminal(void **state)
 	ssize_t n = -1;
 	int pt = posix_openpt(O_RDWR | O_NOCTTY | O_NONBLOCK), tty;
 
-	(void)state;
 	if (pt < 0 || grantpt(pt) < 0 || unlockpt(pt) < 0 ||
 	    (name = ptsname(pt)) == NULL ||
 	    (tty = open(name, O_RDWR | O_NOCTTY)) < 0) {

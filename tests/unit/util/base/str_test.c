@@ -8,7 +8,7 @@
 #include "util/base/buf.h"
 #include "util/base/str.h"
 
-static void items_are_trimmed(void **state)
+static void items_are_trimmed(void **)
 {
 	static const char *const cases[][3] = {
 		{ "a,b", ",", "<a><b>" },
@@ -20,7 +20,6 @@ static void items_are_trimmed(void **state)
 		{ " ,'',\"", ",", "" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct buf seen = BUF_INIT(BUF_MAX_LINE);
 		const char *at = cases[i][0], *item;
@@ -34,9 +33,8 @@ static void items_are_trimmed(void **state)
 	}
 }
 
-static void matches_whole_items_only(void **state)
+static void matches_whole_items_only(void **)
 {
-	(void)state;
 	assert_true(str_list_has("canal, calico", ",", "calico"));
 	assert_false(str_list_has("canal, calico", ",", "cal"));
 	assert_false(str_list_has("canal", ",", "canal2"));

@@ -9,12 +9,11 @@
 #include "util/base/strvec.h"
 
 /* The list stays NULL-terminated after every operation. */
-static void ends_with_null(void **state)
+static void ends_with_null(void **)
 {
 	struct strvec t = STRVEC_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (size_t i = 1; i <= 100; i++) {
 		strvec_add(&t, "%zu", i);
 		assert_int_equal(t.count, i);

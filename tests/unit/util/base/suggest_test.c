@@ -18,9 +18,8 @@ static const char *guess(const char *word)
 	return suggest_word(word, words, COUNT(words));
 }
 
-static void finds_near_words(void **state)
+static void finds_near_words(void **)
 {
-	(void)state;
 	assert_string_equal(guess("nmae"), "name");
 	assert_string_equal(guess("Name"), "name");
 	assert_string_equal(guess("nam"), "name");
@@ -34,11 +33,10 @@ static void finds_near_words(void **state)
 	assert_string_equal(guess("statw"), "state");
 }
 
-static void ignores_distant_words(void **state)
+static void ignores_distant_words(void **)
 {
 	char longer[200];
 
-	(void)state;
 	assert_null(guess(""));
 	assert_null(guess("x"));
 	assert_null(guess("xyz"));
@@ -52,11 +50,10 @@ static void ignores_distant_words(void **state)
 	assert_null(suggest_word("name", words, 0));
 }
 
-static void prefers_the_closest_then_the_first(void **state)
+static void prefers_the_closest_then_the_first(void **)
 {
 	static const char *const close[] = { "stare", "stores", "store" };
 
-	(void)state;
 	assert_string_equal(suggest_word("store", close, 3), "store");
 	assert_string_equal(suggest_word("storr", close, 3), "store");
 	assert_string_equal(suggest_word("stork", close, 2), "stare");

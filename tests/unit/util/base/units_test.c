@@ -8,7 +8,7 @@
 
 #include "util/base/units.h"
 
-static void reads_durations(void **state)
+static void reads_durations(void **)
 {
 	static const struct {
 		const char *text;
@@ -25,7 +25,6 @@ static void reads_durations(void **state)
 	struct err e = ERR_INIT;
 	int64_t ms;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		ms = -1;
 		assert_int_equal(units_parse_ms(t[i].text, &ms, &e), 0);
@@ -33,7 +32,7 @@ static void reads_durations(void **state)
 	}
 }
 
-static void refuses_durations(void **state)
+static void refuses_durations(void **)
 {
 	static const char *const t[] = {
 		"", " ", "5", "00", "s", "-5s", "+5s", "5S", "5 ", " 5s", "5s ",
@@ -43,7 +42,6 @@ static void refuses_durations(void **state)
 	struct err e = ERR_INIT;
 	int64_t ms = 42;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_int_equal(units_parse_ms(t[i], &ms, &e), -1);
 		assert_int_equal(e.kind, ERR_USAGE);
@@ -62,7 +60,7 @@ static void refuses_durations(void **state)
 	assert_int_equal(ms, 42);
 }
 
-static void reads_sizes(void **state)
+static void reads_sizes(void **)
 {
 	static const struct {
 		const char *text;
@@ -79,7 +77,6 @@ static void reads_sizes(void **state)
 	struct err e = ERR_INIT;
 	uint64_t bytes;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		bytes = 1;
 		assert_int_equal(units_parse_bytes(t[i].text, &bytes, &e), 0);
@@ -87,7 +84,7 @@ static void reads_sizes(void **state)
 	}
 }
 
-static void refuses_sizes(void **state)
+static void refuses_sizes(void **)
 {
 	static const char *const t[] = {
 		"", "MiB", "-1", "1.5", "1 ", "1Mi", "64M", "64MiBx", "1MiB2",
@@ -96,7 +93,6 @@ static void refuses_sizes(void **state)
 	struct err e = ERR_INIT;
 	uint64_t bytes = 42;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_int_equal(units_parse_bytes(t[i], &bytes, &e), -1);
 		assert_int_equal(e.kind, ERR_USAGE);
@@ -113,7 +109,7 @@ static void refuses_sizes(void **state)
 	assert_int_equal(bytes, 42);
 }
 
-static void prints_durations(void **state)
+static void prints_durations(void **)
 {
 	static const struct {
 		int64_t ms;
@@ -128,14 +124,13 @@ static void prints_durations(void **state)
 	};
 	char out[UNITS_TEXT];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		units_format_ms(t[i].ms, out);
 		assert_string_equal(out, t[i].text);
 	}
 }
 
-static void prints_sizes(void **state)
+static void prints_sizes(void **)
 {
 	static const struct {
 		uint64_t bytes;
@@ -148,7 +143,6 @@ static void prints_sizes(void **state)
 	};
 	char out[UNITS_TEXT];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		units_format_bytes(t[i].bytes, out);
 		assert_string_equal(out, t[i].text);

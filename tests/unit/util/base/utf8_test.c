@@ -8,7 +8,7 @@
 
 #include "util/base/utf8.h"
 
-static void reads_characters(void **state)
+static void reads_characters(void **)
 {
 	static const struct {
 		const char *text;
@@ -23,7 +23,6 @@ static void reads_characters(void **state)
 	};
 	uint32_t c;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_int_equal(utf8_decode(t[i].text, t[i].n, &c), t[i].n);
 		assert_int_equal(c, t[i].c);
@@ -31,7 +30,7 @@ static void reads_characters(void **state)
 	}
 }
 
-static void rejects_invalid_sequences(void **state)
+static void rejects_invalid_sequences(void **)
 {
 	static const char *const t[] = {
 		"\x80", "\xbf", "\xc0\x80", "\xc1\xbf", "\xe0\x9f\xbf",
@@ -41,15 +40,13 @@ static void rejects_invalid_sequences(void **state)
 	};
 	uint32_t c = 7;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++)
 		assert_int_equal(utf8_decode(t[i], strlen(t[i]), &c), 0);
 	assert_int_equal(c, 7);
 }
 
-static void detects_control_characters(void **state)
+static void detects_control_characters(void **)
 {
-	(void)state;
 	assert_true(utf8_is_control(0) && utf8_is_control('\n'));
 	assert_true(utf8_is_control(0x1f) && utf8_is_control(0x7f));
 	assert_true(utf8_is_control(0x9f) && utf8_is_control(0x2028));
@@ -59,7 +56,7 @@ static void detects_control_characters(void **state)
 	assert_false(utf8_is_typographic('"') || utf8_is_typographic(0xe4));
 }
 
-static void reads_utf16(void **state)
+static void reads_utf16(void **)
 {
 	static const struct {
 		const char *text;
@@ -77,7 +74,6 @@ static void reads_utf16(void **state)
 		{ "\xff\xfe\x00\xde", 4, NULL },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		struct buf b = BUF_INIT(BUF_MAX_LINE);
 

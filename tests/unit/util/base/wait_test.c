@@ -10,9 +10,8 @@
 #include "util/base/wait.h"
 #include "util/net/http_errors.h"
 
-static void factor_scales_all_timeouts(void **state)
+static void factor_scales_all_timeouts(void **)
 {
-	(void)state;
 	for (int i = 0; i < WAIT_COUNT; i++) {
 		unsigned usual = wait_ms((enum wait_limit)i);
 
@@ -24,19 +23,17 @@ static void factor_scales_all_timeouts(void **state)
 	}
 }
 
-static void maximum_factor_does_not_overflow(void **state)
+static void maximum_factor_does_not_overflow(void **)
 {
-	(void)state;
 	wait_set_factor(1U << 30);
 	assert_int_equal(wait_ms(WAIT_LEARNER) / 100, 1800000);
 	wait_set_factor(1);
 }
 
-static void option_overrides_the_file(void **state)
+static void option_overrides_the_file(void **)
 {
 	unsigned usual = wait_ms(WAIT_TCP);
 
-	(void)state;
 	wait_set_factor(0);
 	wait_set_default_factor(4);
 	assert_int_equal(wait_ms(WAIT_TCP), usual * 4);
@@ -48,12 +45,11 @@ static void option_overrides_the_file(void **state)
 	wait_set_factor(1);
 }
 
-static void stops_at_the_deadline(void **state)
+static void stops_at_the_deadline(void **)
 {
 	struct wait w = wait_begin_ms(50);
 	int tries = 0;
 
-	(void)state;
 	while (wait_more(&w))
 		tries++;
 	assert_in_range(tries, 1, 4);
@@ -63,11 +59,10 @@ static void stops_at_the_deadline(void **state)
 	assert_false(wait_more(&w));
 }
 
-static void records_an_expired_timeout(void **state)
+static void records_an_expired_timeout(void **)
 {
 	struct wait w = wait_begin(WAIT_LEADER);
 
-	(void)state;
 	assert_false(wait_timed_out());
 	assert_in_range(wait_left(&w), 1, wait_ms(WAIT_LEADER));
 	w.until_ms = 0;
@@ -75,13 +70,12 @@ static void records_an_expired_timeout(void **state)
 	assert_true(wait_timed_out());
 }
 
-static void permanent_errors_are_not_retried(void **state)
+static void permanent_errors_are_not_retried(void **)
 {
 	struct http_errors tls = { .where = "https://a", .detail = "" };
 	struct wait w = wait_begin(WAIT_LEADER);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	tls.verify = 10;                /* the certificate has expired */
 	assert_int_equal(http_errors_explain(&tls, &e), -1);
 	(void)err_wrap(&e, "m1");
@@ -104,12 +98,11 @@ static void keep_report(const char *line)
 	STR_COPY(reported, line);
 }
 
-static void a_long_wait_reports_its_subject_and_error(void **state)
+static void a_long_wait_reports_its_subject_and_error(void **)
 {
 	struct wait w = wait_begin(WAIT_LEADER);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	wait_set_reporter(keep_report);
 	(void)err_set(&e, ERR_REMOTE, "no leader");
 	(void)err_hint(&e, "start a member");

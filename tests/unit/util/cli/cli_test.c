@@ -55,12 +55,11 @@ static void assert_refused(const char *words, const char *text)
 	done(&l);
 }
 
-static void defaults_then_file_then_line(void **state)
+static void defaults_then_file_then_line(void **)
 {
 	struct line l;
 	char words[200];
 
-	(void)state;
 	parse(&l, "save a");
 	assert_int_equal(l.rc, 0);
 	assert_string_equal(l.s.dir, "/var/lib/x");
@@ -98,13 +97,12 @@ static void defaults_then_file_then_line(void **state)
 	done(&l);
 }
 
-static void lists_of_maps_have_options_too(void **state)
+static void lists_of_maps_have_options_too(void **)
 {
 	const struct spot *s;
 	struct line l;
 	struct buf back = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	program.config_file = file;
 	yaml("spots:\n- {at: one, keep: {count: 7}}\n- at: two\n");
 	parse(&l, "save a");
@@ -130,11 +128,10 @@ static void lists_of_maps_have_options_too(void **state)
 	program.config_file = NULL;
 }
 
-static void errors_in_a_list_are_reported(void **state)
+static void errors_in_a_list_are_reported(void **)
 {
 	struct line l;
 
-	(void)state;
 	program.config_file = file;
 	yaml("spots: []\n");
 	parse(&l, "save a");
@@ -153,11 +150,10 @@ static void errors_in_a_list_are_reported(void **state)
 	program.config_file = NULL;
 }
 
-static void options_may_appear_anywhere(void **state)
+static void options_may_appear_anywhere(void **)
 {
 	struct line l;
 
-	(void)state;
 	parse(&l, "-n 4 save --dir=/a --wait 3s one --dry-run two -d /b=c");
 	assert_int_equal(l.rc, 0);
 	assert_int_equal(l.s.count, 4);
@@ -190,11 +186,10 @@ static void options_may_appear_anywhere(void **state)
 	done(&l);
 }
 
-static void a_secret_is_masked_in_argv(void **state)
+static void a_secret_is_masked_in_argv(void **)
 {
 	struct line l;
 
-	(void)state;
 	parse(&l, "save x --secret ab --secret=cde");
 	assert_int_equal(l.rc, 0);
 	assert_string_equal(l.s.secret, "cde");
@@ -203,7 +198,7 @@ static void a_secret_is_masked_in_argv(void **state)
 	done(&l);
 }
 
-static void usage_errors_are_explained(void **state)
+static void usage_errors_are_explained(void **)
 {
 	static const char *const cases[][2] = {
 		{ "", "a command is missing" },
@@ -257,12 +252,11 @@ static void usage_errors_are_explained(void **state)
 		  "'list' takes no option '--dry-run'" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_refused(cases[i][0], cases[i][1]);
 }
 
-static void file_errors_have_positions(void **state)
+static void file_errors_have_positions(void **)
 {
 	static const struct {
 		const char *yaml, *message;
@@ -299,7 +293,6 @@ static void file_errors_have_positions(void **state)
 		{ "- dir\n", ":1:1: the top level must be a map" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		char words[200], want[400];
 
@@ -311,12 +304,11 @@ static void file_errors_have_positions(void **state)
 	}
 }
 
-static void overridden_keys_are_still_validated(void **state)
+static void overridden_keys_are_still_validated(void **)
 {
 	char words[200], want[400];
 	struct line l;
 
-	(void)state;
 	yaml("keep:\n  count: 99\n");
 	(void)snprintf(words, sizeof(words), "save x -n 2 -c %s", file);
 	(void)snprintf(want, sizeof(want), "'%s':2:3: keep.count: '99' is out "
@@ -339,7 +331,7 @@ static void overridden_keys_are_still_validated(void **state)
 	done(&l);
 }
 
-static void help_needs_no_valid_arguments(void **state)
+static void help_needs_no_valid_arguments(void **)
 {
 	static const char *const cases[] = {
 		"--help", "-h", "save --help", "list a b c --help", "--version",
@@ -348,7 +340,6 @@ static void help_needs_no_valid_arguments(void **state)
 	};
 	struct line l;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		parse(&l, cases[i]);
 		assert_int_equal(l.rc, 0);
@@ -359,7 +350,7 @@ static void help_needs_no_valid_arguments(void **state)
 	               "--count: '99' is out of range (1 to 10)");
 }
 
-static void the_printed_configuration_reads_back(void **state)
+static void the_printed_configuration_reads_back(void **)
 {
 	static const char strange[] = "a \"b\" \\c\t# ü: [x]'";
 	struct buf first = BUF_INIT(BUF_MAX_TEXT);
@@ -367,7 +358,6 @@ static void the_printed_configuration_reads_back(void **state)
 	struct line l, again;
 	char words[200];
 
-	(void)state;
 	parse(&l, "save x -n 8 --wait 1h2m3s4ms --size 5000 --form archive "
 	          "--deep=false --dir /a");
 	assert_int_equal(l.rc, 0);
@@ -398,12 +388,11 @@ static void the_printed_configuration_reads_back(void **state)
 	done(&again);
 }
 
-static void former_names_are_accepted(void **state)
+static void former_names_are_accepted(void **)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct line l;
 
-	(void)state;
 	program.config_file = file;
 	yaml("auth: {login: a}\nkeep: 7\nsites: [{where: w}]\n");
 	parse(&l, "save x");

@@ -27,11 +27,10 @@ static void assert_accepted(const char *command, const struct buf *text)
 	assert_string_equal(output, "");
 }
 
-static void the_man_page_is_valid(void **state)
+static void the_man_page_is_valid(void **)
 {
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	cli_man_page(&program, &b);
 	assert_memory_equal(b.data, ".TH TEST\\-PROG 8 ", 17);
 	assert_non_null(strstr(b.data, "\n\\&.dots and \\(aqquotes\\(aq"));
@@ -51,7 +50,7 @@ static void the_man_page_is_valid(void **state)
 	buf_close(&b);
 }
 
-static void the_completion_completes(void **state)
+static void the_completion_completes(void **)
 {
 	static const struct {
 		const char *words, *last, *prev, *want;
@@ -68,7 +67,6 @@ static void the_completion_completes(void **state)
 	};
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	cli_completion_bash(&program, &b);
 	assert_accepted("bash -n", &b);
 	for (size_t i = 0; i < COUNT(cases); i++) {
@@ -90,11 +88,10 @@ static void the_completion_completes(void **state)
 	buf_close(&b);
 }
 
-static void zsh_and_fish_scripts_parse(void **state)
+static void zsh_and_fish_scripts_parse(void **)
 {
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	cli_completion_zsh(&program, &b);
 	assert_non_null(strstr(b.data, "\t'save:"));
 	assert_accepted("zsh -n", &b);
@@ -105,11 +102,10 @@ static void zsh_and_fish_scripts_parse(void **state)
 	buf_close(&b);
 }
 
-static void help_fits_the_terminal(void **state)
+static void help_fits_the_terminal(void **)
 {
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	cli_help_command(&program, cmds[0], &b);
 	assert_memory_equal(b.data, "example:\n  test-prog save a\n\n"
 	                            "usage: test-prog save [OPTION...] "
@@ -166,11 +162,10 @@ static int main_of(const char *words, char *out, char *err, size_t size)
 	return code;
 }
 
-static void main_runs_and_explains(void **state)
+static void main_runs_and_explains(void **)
 {
 	char out[8192], err[1024];
 
-	(void)state;
 	assert_int_equal(main_of("save a b --dry-run", out, err, 1024), 42);
 	assert_string_equal(out, "");
 	assert_string_equal(err, "");
@@ -213,7 +208,7 @@ static const struct cli_opt timed_opts[] = {
 	{ CLI_TIMEOUTS_ROW(timed) }, { .name = NULL },
 };
 
-static void timeout_factor_is_applied_and_suggested(void **state)
+static void timeout_factor_is_applied_and_suggested(void **)
 {
 	static const struct cli_cmd timed = {
 		.name = "save", .max_args = 1, .opts = timed_opts,
@@ -223,7 +218,6 @@ static void timeout_factor_is_applied_and_suggested(void **state)
 	const struct cli_program usual = program;
 	char out[1024], err[1024];
 
-	(void)state;
 	program.cmds = save;
 	/* The option is suggested only after a timeout. */
 	assert_int_equal(main_of("save refused", out, err, 1024), 1);

@@ -40,14 +40,13 @@ static void put(int at, const char *name)
 	assert_int_equal(close(fd), 0);
 }
 
-static void publishes_atomically(void **state)
+static void publishes_atomically(void **)
 {
 	struct atomic_dir s = ATOMIC_DIR_INIT, other = ATOMIC_DIR_INIT;
 	struct err e = ERR_INIT;
 	struct stat st;
 	char file[128], again[128];
 
-	(void)state;
 	assert_int_equal(atomic_dir_open(&s, path, &e), 0);
 	assert_false(exists(path));
 	put(s.dir, "f");
@@ -72,12 +71,11 @@ static void publishes_atomically(void **state)
 	assert_true(exists(file));
 }
 
-static void leaves_nothing_when_dropped(void **state)
+static void leaves_nothing_when_dropped(void **)
 {
 	struct atomic_dir s = ATOMIC_DIR_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(mkdir(path, 0755), 0);
 	assert_int_equal(atomic_dir_open(&s, path, &e), 0);
 	put(s.dir, "f");
@@ -90,14 +88,13 @@ static void leaves_nothing_when_dropped(void **state)
 }
 
 /* An existing directory is kept and receives the contents. */
-static void publishes_into_an_empty_dir(void **state)
+static void publishes_into_an_empty_dir(void **)
 {
 	struct atomic_dir s = ATOMIC_DIR_INIT;
 	struct err e = ERR_INIT;
 	struct stat before, after;
 	char file[128];
 
-	(void)state;
 	assert_int_equal(mkdir(path, 0755), 0);
 	/* left by a killed run */
 	assert_int_equal(mkdir(part, 0755), 0);
@@ -117,12 +114,11 @@ static void publishes_into_an_empty_dir(void **state)
 	assert_int_equal(after.st_mode, before.st_mode);
 }
 
-static void existing_dir_takes_only_one_entry(void **state)
+static void existing_dir_takes_only_one_entry(void **)
 {
 	struct atomic_dir s = ATOMIC_DIR_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(mkdir(path, 0755), 0);
 	assert_int_equal(atomic_dir_open(&s, path, &e), 0);
 	put(s.dir, "f");
@@ -136,13 +132,12 @@ static void existing_dir_takes_only_one_entry(void **state)
 	assert_int_equal(rmdir(path), 0);
 }
 
-static void cleans_up_after_a_killed_run(void **state)
+static void cleans_up_after_a_killed_run(void **)
 {
 	struct atomic_dir s = ATOMIC_DIR_INIT;
 	struct err e = ERR_INIT;
 	char name[160];
 
-	(void)state;
 	assert_int_equal(mkdir(part, 0755), 0);
 	(void)snprintf(name, sizeof(name), "%s/old", part);
 	put(AT_FDCWD, name);
@@ -154,13 +149,12 @@ static void cleans_up_after_a_killed_run(void **state)
 	assert_true(exists(path));
 }
 
-static void keeps_a_concurrently_created_dir(void **state)
+static void keeps_a_concurrently_created_dir(void **)
 {
 	struct atomic_dir s = ATOMIC_DIR_INIT;
 	struct err e = ERR_INIT;
 	char name[160];
 
-	(void)state;
 	assert_int_equal(atomic_dir_open(&s, path, &e), 0);
 	assert_int_equal(mkdir(path, 0755), 0);
 	(void)snprintf(name, sizeof(name), "%s/precious", path);
@@ -173,12 +167,11 @@ static void keeps_a_concurrently_created_dir(void **state)
 	assert_false(exists(part));
 }
 
-static void reclaims_a_published_dir(void **state)
+static void reclaims_a_published_dir(void **)
 {
 	struct atomic_dir s = ATOMIC_DIR_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(atomic_dir_open(&s, path, &e), 0);
 	put(s.dir, "f");
 	assert_int_equal(atomic_dir_publish(&s, &e), 0);
@@ -196,13 +189,12 @@ static void reclaims_a_published_dir(void **state)
 	assert_int_equal(e.kind, ERR_MISSING);
 }
 
-static void refuses_bad_names(void **state)
+static void refuses_bad_names(void **)
 {
 	struct atomic_dir s = ATOMIC_DIR_INIT;
 	struct err e = ERR_INIT;
 	char name[128];
 
-	(void)state;
 	assert_int_equal(atomic_dir_open(&s, "", &e), -1);
 	assert_string_equal(ERR_TEXT(&e), "invalid directory name ''");
 	assert_int_equal(atomic_dir_open(&s, "/", &e), -1);

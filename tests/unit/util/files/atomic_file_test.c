@@ -14,12 +14,11 @@
 #include "util/files/atomic_file.h"
 
 
-static void publishes_atomically(void **state)
+static void publishes_atomically(void **)
 {
 	struct atomic_file s = ATOMIC_FILE_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(atomic_file_open(&s, tempdir, "a", 0600, &e), 0);
 	assert_int_equal(atomic_file_write(&s, "hello", 5, &e), 0);
 	assert_int_equal(access(tempdir_path("a"), F_OK), -1);
@@ -30,12 +29,11 @@ static void publishes_atomically(void **state)
 	assert_int_equal(access(tempdir_path(".a.part"), F_OK), -1);
 }
 
-static void unpublished_bytes_vanish(void **state)
+static void unpublished_bytes_vanish(void **)
 {
 	struct atomic_file s = ATOMIC_FILE_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(atomic_file_open(&s, tempdir, "b", 0600, &e), 0);
 	assert_int_equal(atomic_file_write(&s, "x", 1, &e), 0);
 	atomic_file_close(&s);
@@ -44,12 +42,11 @@ static void unpublished_bytes_vanish(void **state)
 	assert_int_equal(access(tempdir_path(".b.part"), F_OK), -1);
 }
 
-static void publish_as_refuses_an_existing_name(void **state)
+static void publish_as_refuses_an_existing_name(void **)
 {
 	struct atomic_file s = ATOMIC_FILE_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(atomic_file_open(&s, tempdir, "tmp", 0600, &e), 0);
 	assert_int_equal(atomic_file_publish_as(&s, "c", &e), 0);
 	atomic_file_close(&s);
@@ -61,14 +58,13 @@ static void publish_as_refuses_an_existing_name(void **state)
 }
 
 /* Simulate a run that was killed after publishing with a hard link. */
-static void a_leftover_may_be_a_published_file(void **state)
+static void a_leftover_may_be_a_published_file(void **)
 {
 	struct atomic_file s = ATOMIC_FILE_INIT;
 	struct err e = ERR_INIT;
 	struct stat st;
 	char from[128];
 
-	(void)state;
 	assert_int_equal(atomic_file_open(&s, tempdir, "tmp", 0600, &e), 0);
 	assert_int_equal(atomic_file_write(&s, "whole", 5, &e), 0);
 	assert_int_equal(atomic_file_publish_as(&s, "d", &e), 0);
@@ -82,13 +78,12 @@ static void a_leftover_may_be_a_published_file(void **state)
 	atomic_file_close(&s);
 }
 
-static void refuses_bad_names(void **state)
+static void refuses_bad_names(void **)
 {
 	struct atomic_file s = ATOMIC_FILE_INIT;
 	struct err e = ERR_INIT;
 	char longer[ATOMIC_FILE_NAME_MAX + 2];
 
-	(void)state;
 	(void)memset(longer, 'n', sizeof(longer) - 1);
 	longer[sizeof(longer) - 1] = '\0';
 	assert_int_equal(atomic_file_open(&s, tempdir, longer, 0600, &e), -1);

@@ -11,13 +11,12 @@
 #include "tests/unit/support/tempdir.h"
 #include "util/files/dir_swap.h"
 
-static void aside_is_neither_applied_nor_rolled_back(void **state)
+static void aside_is_neither_applied_nor_rolled_back(void **)
 {
 	struct err e = ERR_INIT;
 	struct dir_swap s;
 	FILE *f;
 
-	(void)state;
 	assert_int_equal(dir_swap_set(&s, tempdir, "one", &e), 0);
 	assert_int_equal(dir_swap_begin(&s, &e), 0);
 	f = fopen(tempdir_path(DIR_SWAP_AREA "/one/phase"), "w");
@@ -65,11 +64,10 @@ static void stage(struct dir_swap *s, const char *directory)
 	shell(s, "echo old >db; mkdir " OWN "/new; echo new >" OWN "/new/db");
 }
 
-static void unused_contents_are_deleted(void **state)
+static void unused_contents_are_deleted(void **)
 {
 	struct dir_swap s;
 
-	(void)state;
 	stage(&s, "unused");
 	step(dir_swap_rollback, &s);
 	step(dir_swap_drop, &s);
@@ -77,18 +75,16 @@ static void unused_contents_are_deleted(void **state)
 	shell(&s, "grep -q old db; test ! -e " DIR_SWAP_AREA);
 }
 
-static int clean(struct dir_swap *s, void *arg, struct err *e)
+static int clean(struct dir_swap *s, void *, struct err *e)
 {
-	(void)arg;
 	return dir_swap_clean(s, e);
 }
 
-static void used_contents_are_kept_until_the_cleanup(void **state)
+static void used_contents_are_kept_until_the_cleanup(void **)
 {
 	struct err e = ERR_INIT;
 	struct dir_swap s, next;
 
-	(void)state;
 	stage(&s, "used");
 	step(dir_swap_apply, &s);
 	shell(&s, "echo written >1.wal");
@@ -105,11 +101,10 @@ static void used_contents_are_kept_until_the_cleanup(void **state)
 	shell(&s, "grep -q old db; test \"$(ls)\" = db");
 }
 
-static void contents_that_an_earlier_release_left_are_kept(void **state)
+static void contents_that_an_earlier_release_left_are_kept(void **)
 {
 	struct dir_swap s;
 
-	(void)state;
 	stage(&s, "rolled-back");
 	shell(&s, "rmdir " OWN "/unused");
 	step(dir_swap_drop, &s);
@@ -123,11 +118,10 @@ static void contents_that_an_earlier_release_left_are_kept(void **state)
 	shell(&s, "grep -q new " KEPT "/old/db");
 }
 
-static void a_swap_resumes_from_an_interrupted_rollback(void **state)
+static void a_swap_resumes_from_an_interrupted_rollback(void **)
 {
 	struct dir_swap s;
 
-	(void)state;
 	stage(&s, "resumed");
 	step(dir_swap_apply, &s);
 	shell(&s, "echo written >" OWN "/new/1.wal; "

@@ -47,11 +47,10 @@ static void assert_message(const struct err *e, enum err_kind kind,
 	assert_string_equal(ERR_TEXT(e), want);
 }
 
-static void reads_up_to_the_maximum(void **state)
+static void reads_up_to_the_maximum(void **)
 {
 	static const size_t sizes[] = { 0, 1, 99, 100, 101, 5000 };
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(sizes); i++) {
 		struct buf b = BUF_INIT(100);
 		struct err e = ERR_INIT;
@@ -73,13 +72,12 @@ static void reads_up_to_the_maximum(void **state)
 	}
 }
 
-static void reads_large_files_and_appends(void **state)
+static void reads_large_files_and_appends(void **)
 {
 	struct buf b = BUF_INIT(1 << 20);
 	struct err e = ERR_INIT;
 	char *text = malloc(300000);
 
-	(void)state;
 	assert_non_null(text);
 	for (size_t i = 0; i < 300000; i++)
 		text[i] = (char)(i * 7 >> 3);
@@ -93,13 +91,12 @@ static void reads_large_files_and_appends(void **state)
 	buf_close(&b);
 }
 
-static void reads_at_any_offset(void **state)
+static void reads_at_any_offset(void **)
 {
 	char got[8] = "-------";
 	struct err e = ERR_INIT;
 	int fd;
 
-	(void)state;
 	put("0123456789", 10, 0600);
 	assert_int_equal(file_open(path, &fd, &e), 0);
 	assert_int_equal(file_read_at(fd, got, 4, 3), 4);
@@ -111,12 +108,11 @@ static void reads_at_any_offset(void **state)
 	assert_int_equal(file_read_at(-1, got, 4, 0), -1);
 }
 
-static void reads_only_regular_files(void **state)
+static void reads_only_regular_files(void **)
 {
 	struct buf b = BUF_INIT(100);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(file_read(path, &b, &e), -1);
 	assert_message(&e, ERR_MISSING,
 	               "cannot open '%s': No such file or directory");
@@ -136,13 +132,12 @@ static void reads_only_regular_files(void **state)
 	buf_close(&b);
 }
 
-static void secrets_must_be_private(void **state)
+static void secrets_must_be_private(void **)
 {
 	static const mode_t open_modes[] = { 0640, 0604, 0620, 0601, 0644 };
 	struct buf b = BUF_INIT(100);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(open_modes); i++) {
 		char hint[160];
 
@@ -164,7 +159,7 @@ static void secrets_must_be_private(void **state)
 	buf_close(&b);
 }
 
-static void secrets_lose_trailing_newlines(void **state)
+static void secrets_lose_trailing_newlines(void **)
 {
 	static const char *const cases[][2] = {
 		{ "a", "a" }, { "a\r\n", "a" }, { "a\n\n", "a" },
@@ -172,7 +167,6 @@ static void secrets_lose_trailing_newlines(void **state)
 	};
 	struct err e = ERR_INIT;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct buf b = BUF_INIT(100);
 

@@ -17,9 +17,8 @@
 
 static char dir[64], file[96];
 
-static int make_dir(void **state)
+static int make_dir(void **)
 {
-	(void)state;
 	tempname(dir, sizeof(dir), "lock");
 	if (mkdtemp(dir) == NULL)
 		return -1;
@@ -27,9 +26,8 @@ static int make_dir(void **state)
 	return 0;
 }
 
-static int drop_dir(void **state)
+static int drop_dir(void **)
 {
-	(void)state;
 	(void)unlink(file);
 	return rmdir(dir);
 }
@@ -63,14 +61,13 @@ static int take_elsewhere(struct err *e)
 	return WEXITSTATUS(status) == 0 ? 0 : -1;
 }
 
-static void is_exclusive(void **state)
+static void is_exclusive(void **)
 {
 	struct lock l = LOCK_INIT;
 	struct err e = ERR_INIT, other;
 	char want[160];
 	size_t len;
 
-	(void)state;
 	assert_int_equal(lock_take(&l, dir, "run", &e), 0);
 	assert_int_equal(take_elsewhere(&other), -1);
 	assert_int_equal(other.kind, ERR_BUSY);
@@ -87,25 +84,23 @@ static void is_exclusive(void **state)
 	assert_int_equal(take_elsewhere(&other), 0);
 }
 
-static void is_released_when_the_holder_dies(void **state)
+static void is_released_when_the_holder_dies(void **)
 {
 	struct lock l = LOCK_INIT;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(take_elsewhere(&e), 0);
 	assert_int_equal(access(file, F_OK), 0);
 	assert_int_equal(lock_take(&l, dir, "run", &e), 0);
 	lock_drop(&l);
 }
 
-static void is_private(void **state)
+static void is_private(void **)
 {
 	struct lock l = LOCK_INIT;
 	struct err e = ERR_INIT;
 	struct stat st;
 
-	(void)state;
 	assert_int_equal(lock_take(&l, dir, "run", &e), 0);
 	assert_int_equal(stat(file, &st), 0);
 	assert_int_equal(st.st_mode & 07777, 0600);
@@ -114,7 +109,7 @@ static void is_private(void **state)
 	assert_int_equal(access(file, F_OK), 0);
 }
 
-static void tolerates_garbage_content(void **state)
+static void tolerates_garbage_content(void **)
 {
 	static const char *const t[] = {
 		"", "x", "12", "12 \n", "0 2026-11-23T05:06:07Z\n",
@@ -126,7 +121,6 @@ static void tolerates_garbage_content(void **state)
 	struct err e = ERR_INIT, other;
 	char want[160];
 
-	(void)state;
 	(void)snprintf(want, sizeof(want),
 	               "'%s' is in use by another process", dir);
 	assert_int_equal(lock_take(&l, dir, "run", &e), 0);
@@ -140,13 +134,12 @@ static void tolerates_garbage_content(void **state)
 	lock_drop(&l);
 }
 
-static void rejects_non_regular_files(void **state)
+static void rejects_non_regular_files(void **)
 {
 	struct lock l = LOCK_INIT;
 	struct err e = ERR_INIT;
 	char want[160];
 
-	(void)state;
 	assert_int_equal(symlink("no/where", file), 0);
 	assert_int_equal(lock_take(&l, dir, "run", &e), -1);
 	(void)snprintf(want, sizeof(want), "cannot open '%s': Too many levels "

@@ -24,14 +24,13 @@ static void put(const struct temp_dir *t, const char *name)
 	assert_int_equal(fclose(f), 0);
 }
 
-static void close_removes_the_contents(void **state)
+static void close_removes_the_contents(void **)
 {
 	struct temp_dir t, other;
 	struct err e = ERR_INIT;
 	struct stat st;
 	char path[sizeof(t.path)];
 
-	(void)state;
 	assert_int_equal(temp_dir_open(&t, &e), 0);
 	assert_int_equal(stat(t.path, &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0700);
@@ -46,7 +45,7 @@ static void close_removes_the_contents(void **state)
 	temp_dir_close(&t);
 }
 
-static void next_run_removes_leftovers(void **state)
+static void next_run_removes_leftovers(void **)
 {
 	struct temp_dir t = { .path = "" };
 	struct err e = ERR_INIT;
@@ -54,7 +53,6 @@ static void next_run_removes_leftovers(void **state)
 	int ends[2];
 	pid_t pid;
 
-	(void)state;
 	assert_int_equal(pipe(ends), 0);
 	pid = fork();
 	if (pid == 0) {
@@ -85,11 +83,10 @@ static void expect_below(const char *variable, const char *parent)
 	assert_int_equal(unsetenv("TMPDIR"), 0);
 }
 
-static void tmpdir_is_used_if_sockets_fit(void **state)
+static void tmpdir_is_used_if_sockets_fit(void **)
 {
 	char dir[] = "/tmp/temp_dir_test.XXXXXX", users[64];
 
-	(void)state;
 	assert_non_null(mkdtemp(dir));
 	(void)snprintf(users, sizeof(users), "%s/lifeboat.backup", dir);
 	assert_int_equal(mkdir(users, 0700), 0);

@@ -21,7 +21,7 @@ static struct json *parse(const char *text)
 	return j;
 }
 
-static void values_are_found_by_path(void **state)
+static void values_are_found_by_path(void **)
 {
 	struct json *j = parse("{\"a\": {\"b\": [{\"n\": 1}, {\"n\": \"22\"}], "
 	                       "\"id\": \"fe\", \"x.y\": true, \"z\": null}, "
@@ -33,7 +33,6 @@ static void values_are_found_by_path(void **state)
 	int64_t i = 0;
 	bool b = false;
 
-	(void)state;
 	assert_int_equal(json_get_u64(j, "a.b[0].n", &u, &e), 0);
 	assert_int_equal(u, 1);
 	assert_int_equal(json_get_u64(j, "a.b[1].n", &u, &e), 0);
@@ -58,7 +57,7 @@ static void values_are_found_by_path(void **state)
 	json_free(NULL);
 }
 
-static void errors_name_the_path(void **state)
+static void errors_name_the_path(void **)
 {
 	struct json *j = parse("{\"a\": [\"x\", 1.5, -3, "
 	                       "\"18446744073709551616\"], \"o\": {}}");
@@ -68,7 +67,6 @@ static void errors_name_the_path(void **state)
 	uint64_t u = 5;
 	bool b;
 
-	(void)state;
 	assert_int_equal(json_get_u64(j, "a[0]", &u, &e), -1);
 	assert_int_equal(e.kind, ERR_CORRUPT);
 	assert_string_equal(ERR_TEXT(&e),
@@ -96,7 +94,7 @@ static void errors_name_the_path(void **state)
 	json_free(j);
 }
 
-static void hostile_texts_are_refused(void **state)
+static void hostile_texts_are_refused(void **)
 {
 	static const struct { const char *text, *error; } bad[] = {
 		{ "", "invalid JSON: line 1 column 0: unexpected token" },
@@ -115,7 +113,6 @@ static void hostile_texts_are_refused(void **state)
 	struct err e = ERR_INIT;
 	char deep[200];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		assert_int_equal(json_parse(&j, bad[i].text,
 		                            strlen(bad[i].text), 4096, &e), -1);
@@ -137,7 +134,7 @@ static void hostile_texts_are_refused(void **state)
 	assert_null(json_find(NULL, "a"));
 }
 
-static void objects_are_walked(void **state)
+static void objects_are_walked(void **)
 {
 	struct json *j = parse("{\"a\": 1, \"b\": \"two\"}");
 	const struct json *v = NULL;
@@ -145,7 +142,6 @@ static void objects_are_walked(void **state)
 	const char *k;
 	unsigned seen = 0;
 
-	(void)state;
 	while ((k = json_each(j, &it, &v)) != NULL) {
 		seen |= k[0] == 'a' ? 1U : 2U;
 		if (k[0] == 'b')
@@ -155,13 +151,12 @@ static void objects_are_walked(void **state)
 	json_free(j);
 }
 
-static void written_text_is_read_back(void **state)
+static void written_text_is_read_back(void **)
 {
 	struct buf b = BUF_INIT(4096), c = BUF_INIT(4096);
 	struct jsonout o = JSONOUT_INIT(&b, 0);
 	struct json *j;
 
-	(void)state;
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "s", "a\"\\\n\x01\x7f\xc3\xa9\xff\xed\xa0\x80");
 	jsonout_str(&o, "none", NULL);
@@ -201,13 +196,12 @@ static void written_text_is_read_back(void **state)
 	buf_close(&c);
 }
 
-static void lookups_treat_other_types_as_absent(void **state)
+static void lookups_treat_other_types_as_absent(void **)
 {
 	struct json *j = parse("{\"on\":true,\"off\":false,\"n\":-3,"
 	                       "\"l\":[{\"k\":1},{\"k\":\"a\"}]}");
 	const struct json *list = json_member(j, "l");
 
-	(void)state;
 	assert_true(json_lookup_flag(j, "on"));
 	assert_false(json_lookup_flag(j, "off"));
 	assert_false(json_lookup_flag(j, "n"));
@@ -236,7 +230,7 @@ static void assert_parsers_agree(const char *text, size_t len)
 	json_free(plain);
 }
 
-static void the_fast_path_agrees_with_jansson(void **state)
+static void the_fast_path_agrees_with_jansson(void **)
 {
 	static const char valid[] =
 		"{\"a\":[1,-2.5e3,true,null,\"x\",{},[]],\"b\":{\"\":\"\"},"
@@ -245,7 +239,6 @@ static void the_fast_path_agrees_with_jansson(void **state)
 	char text[600];
 	uint32_t seed = 1;
 
-	(void)state;
 	for (size_t len = 0; len < sizeof(valid); len++)
 		assert_parsers_agree(valid, len);
 	for (int round = 0; round < 20000; round++) {

@@ -9,9 +9,8 @@
 #include "util/base/buf.h"
 #include "util/formats/yaml.h"
 
-static void silent(void *arg, unsigned line, unsigned column, const char *text)
+static void silent(void *, unsigned line, unsigned column, const char *text)
 {
-	(void)arg;
 	fail_msg("%u:%u %s", line, column, text);
 }
 
@@ -33,7 +32,7 @@ static void print(const struct yaml_node *n, struct buf *out)
 		buf_puts(out, n->kind == YAML_MAP ? "}" : "]");
 }
 
-static void expands_aliases(void **state)
+static void expands_aliases(void **)
 {
 	static const struct {
 		const char *text, *want;
@@ -52,7 +51,6 @@ static void expands_aliases(void **state)
 		{ "<<: text\n", "{<<:text}" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		struct buf said = BUF_INIT(BUF_MAX_TEXT);
 		struct err e = ERR_INIT;
@@ -78,11 +76,10 @@ static void refuse(const char *text, const char *why)
 	assert_string_equal(ERR_TEXT(&e), why);
 }
 
-static void stays_within_bounds(void **state)
+static void stays_within_bounds(void **)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	/* The name may be a password, so it is not quoted. */
 	refuse("a: *x\n", "'f':1:4: '*' starts an alias that is not valid "
 	       "here\nhint: quote a value that starts with '*'");

@@ -42,9 +42,8 @@ static void check(int (*edit)(struct yaml_edit *, struct err *),
 	yaml_edit_close(&y);
 }
 
-static void replaces_values(void **state)
+static void replaces_values(void **)
 {
-	(void)state;
 	check(set, "# a\nk: old # b\nz: 1\n", "# a\nk: \"v\" # b\nz: 1\n");
 	check(set, "k: # b\nz: 1\n", "k: \"v\" # b\nz: 1\n");
 	check(set, "k: 'it''s'\r\nz: 1\r\n", "k: \"v\"\r\nz: 1\r\n");
@@ -55,9 +54,8 @@ static void replaces_values(void **state)
 	check(set, "l:\n- k: 1\n- k: 2\n", "l:\n- k: 1\n- k: \"v\"\n");
 }
 
-static void adds_keys(void **state)
+static void adds_keys(void **)
 {
-	(void)state;
 	check(set, "", "k: \"v\"\n");
 	check(set, "---\n#k: 1", "---\n#k: 1\nk: \"v\"\n");
 	check(set, " a: |\n  x\n", " a: |\n  x\n k: \"v\"\n");
@@ -67,9 +65,8 @@ static void adds_keys(void **state)
 	      "l:\n- a:\n    b: 1 # c\n  k: \"v\"\nz: 1");
 }
 
-static void adds_rows(void **state)
+static void adds_rows(void **)
 {
-	(void)state;
 	check(add, "# a\n", "# a\nl:\n  - k: \"v\"\n");
 	check(add, "l:\nz: 1", "l:\n  - k: \"v\"\nz: 1");
 	check(add, "l: []", "l: [{k: \"v\"}]");
@@ -78,9 +75,8 @@ static void adds_rows(void **state)
 	check(add, "l:\n  -\n    a: 1\n", "l:\n  -\n    a: 1\n  - k: \"v\"\n");
 }
 
-static void refuses_other_layouts(void **state)
+static void refuses_other_layouts(void **)
 {
-	(void)state;
 	check(set, "k: a\n  b\n", NULL);
 	check(set, "k: >\n  b\n", NULL);
 	check(set, "a: 1\n...\n", NULL);

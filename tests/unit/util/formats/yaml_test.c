@@ -43,7 +43,7 @@ static void at(const struct yaml_node *n, unsigned line, unsigned column)
 	assert_int_equal(n->column, column);
 }
 
-static void builds_a_tree(void **state)
+static void builds_a_tree(void **)
 {
 	struct yaml *c = parse("# top\n"
 	                       "name: lab\n"
@@ -54,7 +54,6 @@ static void builds_a_tree(void **state)
 	                       "empty:\n");
 	const struct yaml_node *root = yaml_root(c), *n, *m;
 
-	(void)state;
 	assert_int_equal(root->kind, YAML_MAP);
 	assert_null(root->key);
 	n = yaml_get(root, "name");
@@ -86,21 +85,20 @@ static void builds_a_tree(void **state)
 	yaml_free(NULL);
 }
 
-static void detects_null(void **state)
+static void detects_null(void **)
 {
 	struct yaml *c = parse("- \n- ~\n- null\n- ''\n- \"~\"\n- 'null'\n"
 	                       "- nil\n- {}\n");
 	const struct yaml_node *n;
 	int i = 0;
 
-	(void)state;
 	for (n = yaml_root(c)->first; n != NULL; n = n->next, i++)
 		assert_int_equal(yaml_is_null(n), i < 3);
 	assert_int_equal(i, 8);
 	yaml_free(c);
 }
 
-static void an_empty_file_is_an_empty_map(void **state)
+static void an_empty_file_is_an_empty_map(void **)
 {
 	static const char *const t[] = {
 		"", "\n", "# only words\n", "---\n", "--- ~\n", "\xef\xbb\xbf",
@@ -108,7 +106,6 @@ static void an_empty_file_is_an_empty_map(void **state)
 	};
 	struct yaml *c;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		c = parse(t[i]);
 		assert_int_equal(yaml_root(c)->kind, YAML_MAP);
@@ -118,13 +115,12 @@ static void an_empty_file_is_an_empty_map(void **state)
 	}
 }
 
-static void rejects_duplicate_keys(void **state)
+static void rejects_duplicate_keys(void **)
 {
 	static const char nested[] = "a: 1\nb:\n  k: 1\n  l: 2\n  k: 3\n";
 	static const char thrice[] = "{x: 1, y: 2, x: 3, x: 4}";
 	struct yaml *c;
 
-	(void)state;
 	refuse(nested, sizeof(nested) - 1,
 	       "'f.yml':5:3: duplicate key 'k', first defined at 3:3");
 	refuse(thrice, sizeof(thrice) - 1,
@@ -135,7 +131,7 @@ static void rejects_duplicate_keys(void **state)
 	yaml_free(c);
 }
 
-static void rejects_advanced_features(void **state)
+static void rejects_advanced_features(void **)
 {
 	static const struct {
 		const char *text, *why;
@@ -163,13 +159,12 @@ static void rejects_advanced_features(void **state)
 		{ "a: \"x\\0y\"\n", "'f.yml':1:4: unexpected NUL byte" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++)
 		refuse(t[i].text, strlen(t[i].text), t[i].why);
 }
 
 /* Errors must point at the mistake, not at where the parser gave up. */
-static void explains_syntax_errors(void **state)
+static void explains_syntax_errors(void **)
 {
 	static const struct {
 		const char *text, *why;         /* `why`: a prefix */
@@ -215,7 +210,6 @@ static void explains_syntax_errors(void **state)
 	};
 	struct yaml *c;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		struct err e = ERR_INIT;
 
@@ -230,9 +224,8 @@ static void explains_syntax_errors(void **state)
 	yaml_free(c);
 }
 
-static void rejects_invalid_characters(void **state)
+static void rejects_invalid_characters(void **)
 {
-	(void)state;
 	refuse("a: 1\nb\0: 2\n", 11, "'f.yml':2:2: unexpected NUL byte");
 	refuse("a: \xff\n", 5, "'f.yml':1:4: invalid UTF-8" SAVE);
 	refuse("\xc3\xa9: \xc0\x80\n", 7,
@@ -245,13 +238,12 @@ static void rejects_invalid_characters(void **state)
 	refuse("a: \xef\xbb\xbf\n", 7, "'f.yml':1:4: invalid character U+FEFF");
 }
 
-static void keeps_within_bounds(void **state)
+static void keeps_within_bounds(void **)
 {
 	struct buf b = BUF_INIT(8 << 20);
 	struct yaml *c;
 	int i;
 
-	(void)state;
 	for (i = 0; i < YAML_DEPTH_MAX; i++)
 		buf_puts(&b, "[");
 	for (i = 0; i < YAML_DEPTH_MAX; i++)
@@ -283,13 +275,12 @@ static void keeps_within_bounds(void **state)
 	buf_close(&b);
 }
 
-static void reports_positions(void **state)
+static void reports_positions(void **)
 {
 	struct yaml *c = parse("a: 1\nb:\n  - x\n");
 	const struct yaml_node *b = yaml_get(yaml_root(c), "b");
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(yaml_error(c, b, &e, "bad %d", 7), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
 	assert_string_equal(ERR_TEXT(&e), "'f.yml':2:1: bad 7");
@@ -300,14 +291,13 @@ static void reports_positions(void **state)
 	yaml_free(c);
 }
 
-static void reads_a_file(void **state)
+static void reads_a_file(void **)
 {
 	char path[64], want[128];
 	struct yaml *c = NULL;
 	struct err e = ERR_INIT;
 	int fd, wrote, whole, half, none;
 
-	(void)state;
 	tempname(path, sizeof(path), "conf");
 	fd = mkstemp(path);
 	wrote = fd < 0 ? -1 : (int)write(fd, "a: 1\na: 2\n", 10);
@@ -335,7 +325,7 @@ static void collect(void *arg, unsigned line, unsigned column,
 	buf_printf(arg, "%u:%u %s\n", line, column, text);
 }
 
-static void loose_mode_accepts_foreign_files(void **state)
+static void loose_mode_accepts_foreign_files(void **)
 {
 	static const char text[] =
 		"a: 1\n"
@@ -354,7 +344,6 @@ static void loose_mode_accepts_foreign_files(void **state)
 	struct err e = ERR_INIT;
 	const struct yaml_node *n;
 
-	(void)state;
 	assert_int_equal(yaml_parse_loose(&c, "f", text, sizeof(text) - 1,
 	                                  &notes, &e), 0);
 	assert_string_equal(said.data,

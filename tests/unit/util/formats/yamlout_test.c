@@ -24,7 +24,7 @@ static void print(struct buf *out, const char *json)
 	json_free(j);
 }
 
-static void text_is_written_as_kubectl_does(void **state)
+static void text_is_written_as_kubectl_does(void **)
 {
 	static const char *const t[][2] = {
 		{ "\"a\\u0085b\"", "\"a\\Nb\"\n" },
@@ -47,7 +47,6 @@ static void text_is_written_as_kubectl_does(void **state)
 		  "- 1.5\n" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		struct buf out = BUF_INIT(1000);
 
@@ -106,11 +105,10 @@ static void read_back(const struct buf *yaml, struct buf *out)
 	yaml_parser_delete(&p);
 }
 
-static void strings_round_trip(void **state)
+static void strings_round_trip(void **)
 {
 	uint64_t seed = 47;
 
-	(void)state;
 	for (int i = 0; i < 20000; i++) {
 		struct buf yaml = BUF_INIT(10000), got = BUF_INIT(10000);
 		struct buf json = BUF_INIT(10000), want = BUF_INIT(10000);

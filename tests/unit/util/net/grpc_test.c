@@ -12,33 +12,27 @@
 #include "util/net/grpc_status.h"
 
 /* A sink that records its input, as in "(3:abc)". */
-static int begin(void *arg, size_t len, struct err *e)
+static int begin(void *arg, size_t len, struct err *)
 {
-	(void)e;
 	buf_printf(arg, "(%zu:", len);
 	return 0;
 }
 
-static int bytes(void *arg, const void *data, size_t len, struct err *e)
+static int bytes(void *arg, const void *data, size_t len, struct err *)
 {
-	(void)e;
 	assert_true(len > 0);
 	buf_append(arg, data, len);
 	return 0;
 }
 
-static int end(void *arg, struct err *e)
+static int end(void *arg, struct err *)
 {
-	(void)e;
 	buf_puts(arg, ")");
 	return 0;
 }
 
-static int full(void *arg, const void *data, size_t len, struct err *e)
+static int full(void *, const void *, size_t, struct err *e)
 {
-	(void)arg;
-	(void)data;
-	(void)len;
 	return err_set(e, ERR_SYS, "the disk is full");
 }
 
@@ -47,14 +41,13 @@ static const char stream[] = "\0\0\0\0\3abc"
 			     "\0\0\0\0\1x";
 enum { STREAM = sizeof(stream) - 1 };
 
-static void every_split_gives_the_same_messages(void **state)
+static void every_split_gives_the_same_messages(void **)
 {
 	struct buf seen = BUF_INIT(BUF_MAX_LINE);
 	struct grpc_frame_sink sink = {begin, bytes, end, &seen};
 	struct err e = ERR_INIT;
 	struct grpc_frame f;
 
-	(void)state;
 	for (size_t a = 0; a <= STREAM; a++) {
 		for (size_t b = a; b <= STREAM; b++) {
 			buf_clear(&seen);
@@ -73,13 +66,12 @@ static void every_split_gives_the_same_messages(void **state)
 	buf_close(&seen);
 }
 
-static void detects_a_truncated_stream(void **state)
+static void detects_a_truncated_stream(void **)
 {
 	struct buf seen = BUF_INIT(BUF_MAX_LINE);
 	struct grpc_frame_sink sink = {begin, bytes, end, &seen};
 	struct grpc_frame f;
 
-	(void)state;
 	for (size_t a = 0; a <= STREAM; a++) {
 		bool whole = a == 0 || a == 8 || a == 13 || a == STREAM;
 		struct err e = ERR_INIT;
@@ -95,14 +87,13 @@ static void detects_a_truncated_stream(void **state)
 	buf_close(&seen);
 }
 
-static void rejects_invalid_frames(void **state)
+static void rejects_invalid_frames(void **)
 {
 	struct buf seen = BUF_INIT(BUF_MAX_LINE);
 	struct grpc_frame_sink sink = {begin, bytes, end, &seen};
 	struct err e = ERR_INIT;
 	struct grpc_frame f;
 
-	(void)state;
 	grpc_frame_init(&f, &sink, 2);
 	assert_int_equal(grpc_frame_feed(&f, stream, STREAM, &e), -1);
 	assert_string_equal(ERR_TEXT(&e),
@@ -122,18 +113,16 @@ static void rejects_invalid_frames(void **state)
 	buf_close(&seen);
 }
 
-static void headers_are_big_endian(void **state)
+static void headers_are_big_endian(void **)
 {
 	unsigned char head[GRPC_FRAME_HEAD];
 
-	(void)state;
 	grpc_frame_head(head, 0x01020304);
 	assert_memory_equal(head, "\0\1\2\3\4", 5);
 }
 
-static void statuses_have_names_and_kinds(void **state)
+static void statuses_have_names_and_kinds(void **)
 {
-	(void)state;
 	assert_string_equal(grpc_status_word(0), "OK");
 	assert_string_equal(grpc_status_word(14), "UNAVAILABLE");
 	assert_string_equal(grpc_status_word(16), "UNAUTHENTICATED");
@@ -155,7 +144,7 @@ static void statuses_have_names_and_kinds(void **state)
 	assert_int_equal(grpc_status_of_http(200), GRPC_STATUS_UNKNOWN);
 }
 
-static void messages_are_decoded(void **state)
+static void messages_are_decoded(void **)
 {
 	static const char *const cases[][2] = {
 		{"plain", "plain"},
@@ -174,7 +163,6 @@ static void messages_are_decoded(void **state)
 	};
 	char text[32];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		STR_COPY(text, cases[i][0]);
 		grpc_status_decode(text);

@@ -18,7 +18,7 @@
 
 #define W "https://h:1"
 
-static void failures_have_clear_messages(void **state)
+static void failures_have_clear_messages(void **)
 {
 	static const struct {
 		struct http_errors w;
@@ -184,7 +184,6 @@ static void failures_have_clear_messages(void **state)
 		 "out of memory"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = ERR_INIT;
 
@@ -194,11 +193,10 @@ static void failures_have_clear_messages(void **state)
 	}
 }
 
-static void origins_hold_no_secret(void **state)
+static void origins_hold_no_secret(void **)
 {
 	char out[32];
 
-	(void)state;
 	http_errors_origin("https://u:p@h:1/x?y", NULL, out, sizeof(out));
 	assert_string_equal(out, "https://h:1");
 	http_errors_origin("https://u:p@q@h:1", NULL, out, sizeof(out));
@@ -213,7 +211,7 @@ static void origins_hold_no_secret(void **state)
 	assert_string_equal(out, "https://h:1");
 }
 
-static void headers_are_read(void **state)
+static void headers_are_read(void **)
 {
 	static const struct {
 		const char *line;
@@ -233,7 +231,6 @@ static void headers_are_read(void **state)
 	static char longer[2 * HTTP_HEADER_MAX];
 	struct http_header h;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		http_header_parse(&h, cases[i].line, strlen(cases[i].line));
 		assert_int_equal(h.status, cases[i].status);
@@ -246,12 +243,11 @@ static void headers_are_read(void **state)
 	assert_int_equal(strlen(h.value), HTTP_HEADER_MAX - 3);
 }
 
-static void identities_are_checked(void **state)
+static void identities_are_checked(void **)
 {
 	struct http_options o = {.ca_file = "/nonexistent/ca.pem"};
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_null(http_new(&o, &e));
 	assert_int_equal(e.kind, ERR_USAGE);
 	assert_string_equal(ERR_TEXT(&e),
@@ -264,14 +260,13 @@ static void identities_are_checked(void **state)
 	                    "given together");
 }
 
-static void invalid_url_is_a_usage_error(void **state)
+static void invalid_url_is_a_usage_error(void **)
 {
 	struct http_options o = {.ca_file = NULL};
 	struct http_call c = {.url = "ftp://127.0.0.1/"};
 	struct err e = ERR_INIT;
 	struct http *h = http_new(&o, &e);
 
-	(void)state;
 	assert_non_null(h);
 	assert_int_equal(http_run(h, &c, NULL, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
@@ -305,7 +300,7 @@ static void serve_two(int listener, int go)
 	_exit(write(held, response, strlen(response)) < 0);
 }
 
-static void a_caller_works_while_responses_arrive(void **state)
+static void a_caller_works_while_responses_arrive(void **)
 {
 	struct sockaddr_in at = {
 		.sin_family = AF_INET, .sin_addr = { htonl(INADDR_LOOPBACK) },
@@ -320,7 +315,6 @@ static void a_caller_works_while_responses_arrive(void **state)
 	int go[2], status;
 	pid_t server;
 
-	(void)state;
 	assert_int_equal(bind(listener, (void *)&at, len), 0);
 	assert_int_equal(listen(listener, 2), 0);
 	assert_int_equal(getsockname(listener, (void *)&at, &len), 0);
@@ -352,9 +346,8 @@ static void a_caller_works_while_responses_arrive(void **state)
 	(void)close(listener);
 }
 
-static void an_outage_does_not_blame_the_settings(void **state)
+static void an_outage_does_not_blame_the_settings(void **)
 {
-	(void)state;
 	for (int i = 0; i < 4; i++) {
 		const struct http_errors w = {
 			.what = i < 2 ? HTTP_ERRORS_LOST : HTTP_ERRORS_TLS,

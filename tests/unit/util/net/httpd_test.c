@@ -23,23 +23,20 @@ static void hello(void *ctx, struct httpd_response *a)
 	buf_printf(&a->body, "hello %s\n", (const char *)ctx);
 }
 
-static void unhealthy(void *ctx, struct httpd_response *a)
+static void unhealthy(void *, struct httpd_response *a)
 {
-	(void)ctx;
 	a->status = 503;
 	a->type = "application/json";
 	buf_puts(&a->body, "{}");
 }
 
-static void huge(void *ctx, struct httpd_response *a)
+static void huge(void *, struct httpd_response *a)
 {
-	(void)ctx;
 	(void)buf_reserve(&a->body, BUF_MAX_TEXT + 1);
 }
 
-static void nothing(void *ctx, struct httpd_response *a)
+static void nothing(void *, struct httpd_response *)
 {
-	(void)ctx, (void)a;
 }
 
 static char world[] = "world";
@@ -48,17 +45,15 @@ static const struct httpd_route routes[] = {
 	{ "/nothing", nothing }, { NULL, NULL },
 };
 
-static int setup(void **state)
+static int setup(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	return httpd_open(&server, "127.0.0.1:0", routes, world, &e);
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-	(void)state;
 	httpd_close(server);
 	server = NULL;
 	return 0;
@@ -125,11 +120,10 @@ static void has(const char *text, const char *part)
 		fail_msg("no '%s' in:\n%s", part, text);
 }
 
-static void serves_get_and_head(void **state)
+static void serves_get_and_head(void **)
 {
 	const char *t;
 
-	(void)state;
 	t = req(GET("/hello?x=1"));
 	has(t, "HTTP/1.1 200 OK\r\n");
 	has(t, "Content-Type: text/plain; charset=utf-8\r\n");
@@ -146,11 +140,10 @@ static void serves_get_and_head(void **state)
 	has(req(GET("/nothing")), "Content-Length: 0\r\n");
 }
 
-static void rejects_other_requests(void **state)
+static void rejects_other_requests(void **)
 {
 	const char *t;
 
-	(void)state;
 	has(req(GET("/hello/")), "HTTP/1.1 404 Not Found\r\n");
 	has(req(GET("/../etc/passwd")), "\r\n\r\nnot found\n");
 	t = req("POST /hello HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n"
@@ -171,12 +164,11 @@ static void rejects_other_requests(void **state)
 	has(req(GET("/hello")), "hello world\n");
 }
 
-static void a_long_request_is_refused(void **state)
+static void a_long_request_is_refused(void **)
 {
 	char request[HTTPD_MEMORY + 1000];
 	const char *t;
 
-	(void)state;
 	(void)memset(request, 'a', sizeof(request));
 	(void)memcpy(request, "GET /", 5);
 	(void)strcpy(request + sizeof(request) - 30, " HTTP/1.1\r\n\r\n");
@@ -185,13 +177,12 @@ static void a_long_request_is_refused(void **state)
 	has(req(GET("/hello")), "hello world\n");
 }
 
-static void connections_are_bounded(void **state)
+static void connections_are_bounded(void **)
 {
 	const char *request = GET("/hello"), *rest = request + 10;
 	int fd[HTTPD_CONNECTIONS + 1];
 	char text[256] = "";
 
-	(void)state;
 	for (int i = 0; i < HTTPD_CONNECTIONS + 1; i++) {
 		fd[i] = dial();
 		assert_true(write(fd[i], request, 10) == 10);
@@ -214,12 +205,11 @@ static void connections_are_bounded(void **state)
 		(void)close(fd[i]);
 }
 
-static void a_child_can_abandon_the_server(void **state)
+static void a_child_can_abandon_the_server(void **)
 {
 	int status = -1;
 	pid_t pid = fork();
 
-	(void)state;
 	assert_true(pid >= 0);
 	if (pid == 0) {
 		httpd_abandon(server);
@@ -241,22 +231,20 @@ static void refused(const char *address, enum err_kind kind, const char *text)
 	assert_string_equal(ERR_TEXT(&e), text);
 }
 
-static void addresses_may_be_short(void **state)
+static void addresses_may_be_short(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(httpd_check(":9420", &e), 0);
 	assert_int_equal(httpd_check("localhost:9420", &e), 0);
 	assert_int_equal(httpd_check("[::1]:9420", &e), 0);
 	assert_int_equal(httpd_check("localhost", &e), -1);
 }
 
-static void bad_addresses_are_named(void **state)
+static void bad_addresses_are_named(void **)
 {
 	char text[200];
 
-	(void)state;
 #define BAD(a) refused(a, ERR_USAGE, "invalid listen address '" a \
                        "'\nhint: use a form such as 127.0.0.1:9420 or " \
                        "[::1]:9420")
@@ -280,12 +268,11 @@ static void bad_addresses_are_named(void **state)
 	        "Cannot assign requested address");
 }
 
-static void listens_on_ipv6(void **state)
+static void listens_on_ipv6(void **)
 {
 	struct httpd *h = NULL;
 	struct err e = ERR_INIT;
 
-	(void)state;
 	if (httpd_open(&h, "[::1]:0", routes, NULL, &e) < 0) {
 		print_message("skipped: no IPv6 here: %s\n", ERR_TEXT(&e));
 		skip();

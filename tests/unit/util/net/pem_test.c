@@ -48,11 +48,10 @@ static void keep(BIO *bio, struct buf *out)
 	(void)BIO_reset(bio);
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
 	BIO *bio = BIO_new(BIO_s_mem());
 
-	(void)state;
 	made.key = EVP_EC_gen("P-256");
 	made.other = EVP_EC_gen("P-256");
 	made.cert = certify(made.key);
@@ -71,9 +70,8 @@ static int set_up(void **state)
 	return close(mkstemp(path)) | close(mkstemp(other_path));
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	EVP_PKEY_free(made.key);
 	EVP_PKEY_free(made.other);
 	X509_free(made.cert);
@@ -126,12 +124,11 @@ static void base64(const struct buf *in, size_t width, struct buf *out)
 	free(text);
 }
 
-static void all_forms_are_read(void **state)
+static void all_forms_are_read(void **)
 {
 	const struct buf *forms[] = { &made.cert_pem, &made.key_pem,
 	                              &made.cert_der, &made.key_der };
 
-	(void)state;
 	for (size_t i = 0; i < 4; i++) {
 		struct buf b = BUF_INIT(BUF_MAX_TEXT);
 
@@ -146,11 +143,10 @@ static void all_forms_are_read(void **state)
 }
 
 /* PEM that was mangled by copying through YAML, JSON or Windows. */
-static void mangled_pem_is_read(void **state)
+static void mangled_pem_is_read(void **)
 {
 	static const char *const ends[] = { "\r\n", "\\n", "\n      " };
 
-	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		struct buf b = BUF_INIT(BUF_MAX_TEXT);
 
@@ -165,11 +161,10 @@ static void mangled_pem_is_read(void **state)
 	}
 }
 
-static void utf16_is_read(void **state)
+static void utf16_is_read(void **)
 {
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)state;
 	buf_append(&b, "\xff\xfe", 2);
 	for (size_t i = 0; i < made.cert_pem.len; i++) {
 		buf_append(&b, made.cert_pem.data + i, 1);
@@ -197,7 +192,7 @@ static void assert_refused(const void *data, size_t len, bool is_key,
 	buf_close(&out);
 }
 
-static void errors_suggest_a_remedy(void **state)
+static void errors_suggest_a_remedy(void **)
 {
 	static char pass[] = "secret", name[] = "x";
 	BIO *bio = BIO_new(BIO_s_mem());
@@ -205,7 +200,6 @@ static void errors_suggest_a_remedy(void **state)
 	                              0, 0, 0, 0);
 	struct buf b;
 
-	(void)state;
 	(void)PEM_write_bio_PrivateKey(bio, made.key, EVP_aes_128_cbc(), NULL,
 	                               0, NULL, pass);
 	keep(bio, &b);
@@ -238,7 +232,7 @@ static void errors_suggest_a_remedy(void **state)
 	               "is damaged or of an unknown type (");
 }
 
-static void key_must_match_certificate(void **state)
+static void key_must_match_certificate(void **)
 {
 	const struct http_options o = { .cert_file = path,
 	                                .key_file = other_path };
@@ -247,7 +241,6 @@ static void key_must_match_certificate(void **state)
 	char want[480];
 	struct buf b;
 
-	(void)state;
 	put(path, made.cert_pem.data, made.cert_pem.len);
 	(void)PEM_write_bio_PrivateKey(bio, made.other, NULL, NULL, 0, NULL,
 	                               NULL);

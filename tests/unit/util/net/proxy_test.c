@@ -8,7 +8,7 @@
 
 #include "util/net/proxy.h"
 
-static void exempts_local_and_listed_hosts(void **state)
+static void exempts_local_and_listed_hosts(void **)
 {
 	static const struct {
 		const char *url, *list;
@@ -32,13 +32,12 @@ static void exempts_local_and_listed_hosts(void **state)
 		{ "https://[2001:db8::1]", "2001:db8::/999", false },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++)
 		if (proxy_is_exempt(t[i].url, t[i].list) != t[i].is_exempt)
 			fail_msg("row %zu", i);
 }
 
-static void refuses_a_password_in_the_url_without_quoting_it(void **state)
+static void refuses_a_password_in_the_url_without_quoting_it(void **)
 {
 	static const struct {
 		const char *url, *password;
@@ -53,7 +52,6 @@ static void refuses_a_password_in_the_url_without_quoting_it(void **state)
 		{ "http://p", "secret", -1 }, { NULL, "secret", -1 },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		const struct proxy p = {
 			.url = t[i].url, .password = t[i].password,
@@ -65,14 +63,13 @@ static void refuses_a_password_in_the_url_without_quoting_it(void **state)
 	}
 }
 
-static void only_a_required_proxy_needs_its_password(void **state)
+static void only_a_required_proxy_needs_its_password(void **)
 {
 	struct proxy p = { .url = "http://u@p", .password_file = "/missing" };
 	const struct http_options o = { .name = NULL };
 	struct err e = ERR_INIT;
 	struct http *h;
 
-	(void)state;
 	assert_null(proxy_new_client(&p, "https://s3.test", o, &e));
 	p.is_optional = true;
 	h = proxy_new_client(&p, "https://s3.test", o, &e);

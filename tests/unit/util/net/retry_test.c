@@ -46,7 +46,7 @@ static int64_t exhaust(struct retry *r, int64_t attempt_ms, int64_t after_ms)
 	return now_ms - attempt_ms - start_ms;
 }
 
-static void waits_only_for_a_store_that_has_responded(void **state)
+static void waits_only_for_a_store_that_has_responded(void **)
 {
 	static const struct {
 		bool has_responded;
@@ -62,7 +62,6 @@ static void waits_only_for_a_store_that_has_responded(void **state)
 		{ true, 0, 86400000, 0, 0, 1 },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		struct retry r = { .has_responded = t[i].has_responded };
 
@@ -72,12 +71,11 @@ static void waits_only_for_a_store_that_has_responded(void **state)
 	}
 }
 
-static void waits_once_for_each_outage_and_says_so(void **state)
+static void waits_once_for_each_outage_and_says_so(void **)
 {
 	struct retry r = { .name = "nas", .has_responded = true };
 	struct err e = ERR_INIT;
 
-	(void)state;
 	wait_set_reporter(keep_report);
 	assert_true(exhaust(&r, 0, 0) > 60000);
 	assert_non_null(strstr(report, "still waiting for nas"));
@@ -94,13 +92,12 @@ static void waits_once_for_each_outage_and_says_so(void **state)
 	wait_set_factor(0);
 }
 
-static void a_refusal_or_a_signal_ends_the_wait(void **state)
+static void a_refusal_or_a_signal_ends_the_wait(void **)
 {
 	sig_atomic_t stop = 0;
 	struct retry r = { .stop = &stop, .has_responded = true };
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_false(retry_again(&r, err_set(&e, ERR_REFUSED, "denied"), &e));
 	stop = 1;
 	assert_false(retry_again(&r, err_set(&e, ERR_REMOTE, "busy"), &e));

@@ -18,13 +18,12 @@ static const char names[] = "\x68" U32("\x07") U32("\x02")
 	U32("\x02") "bc" U32("\0")
 	"\x80\0\0\0" U32("\x01") U32("\x01") "x" U32("\x01") "y";
 
-static void a_list_is_read(void **state)
+static void a_list_is_read(void **)
 {
 	struct sftp_response a;
 	struct sftp_item i;
 	uint32_t n = 0;
 
-	(void)state;
 	assert_true(sftp_wire_parse(&a, names, sizeof(names) - 1));
 	assert_int_equal(a.type, SFTP_NAME);
 	assert_int_equal(a.id, 7);
@@ -41,13 +40,12 @@ static void a_list_is_read(void **state)
 	assert_false(sftp_wire_get_item(&a, &i));
 }
 
-static void rejects_truncated_packets(void **state)
+static void rejects_truncated_packets(void **)
 {
 	struct sftp_response a;
 	struct sftp_item i;
 	uint32_t n;
 
-	(void)state;
 	for (size_t len = 0; len < sizeof(names) - 1; len++) {
 		int read = 0;
 
@@ -61,14 +59,13 @@ static void rejects_truncated_packets(void **state)
 	}
 }
 
-static void skips_invalid_names(void **state)
+static void skips_invalid_names(void **)
 {
 	static const char nul[] = U32("\x02") "a\0" U32("\0") U32("\0");
 	const unsigned char *from = (const unsigned char *)nul;
 	struct sftp_response a = { .at = from, .end = from + sizeof(nul) - 1 };
 	struct sftp_item i;
 
-	(void)state;
 	assert_true(sftp_wire_get_item(&a, &i));
 	assert_string_equal(i.name, "");
 }

@@ -9,7 +9,7 @@
 #include "util/net/ssh_errors.h"
 
 /* The inputs are real output of OpenSSH 9. */
-static void explains_cause_and_remedy(void **state)
+static void explains_cause_and_remedy(void **)
 {
 	static const struct {
 		const char *output;
@@ -60,7 +60,6 @@ static void explains_cause_and_remedy(void **state)
 		  "h, as 'rke': the ssh connection was closed" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++) {
 		struct err e = ERR_INIT;
 
@@ -70,9 +69,8 @@ static void explains_cause_and_remedy(void **state)
 	}
 }
 
-static void detects_retryable_disconnects(void **state)
+static void detects_retryable_disconnects(void **)
 {
-	(void)state;
 	assert_true(ssh_errors_is_throttled(
 		"kex_exchange_identification: read: Connection reset by "
 		"peer\r\n"));
@@ -82,7 +80,7 @@ static void detects_retryable_disconnects(void **state)
 	assert_false(ssh_errors_is_throttled("Permission denied (publickey)."));
 }
 
-static void only_a_silent_host_is_unreachable(void **state)
+static void only_a_silent_host_is_unreachable(void **)
 {
 #define BANNER "Connection timed out during banner exchange\r\nConnection to "
 	static const struct {
@@ -101,17 +99,15 @@ static void only_a_silent_host_is_unreachable(void **state)
 		{ "an unknown error", false },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(t); i++)
 		if (ssh_errors_is_unreachable(t[i].output) != t[i].want)
 			fail_msg("%s", t[i].output);
 }
 
-static void explains_forwarding_failures(void **state)
+static void explains_forwarding_failures(void **)
 {
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_false(ssh_errors_forward("", "rke", "h", &e));
 	assert_int_equal(e.kind, ERR_NONE);
 	assert_true(ssh_errors_forward(

@@ -32,9 +32,8 @@ static void expect(const char *text, const char *want)
 	buf_close(&seen);
 }
 
-static void reports_elements_at_their_end(void **state)
+static void reports_elements_at_their_end(void **)
 {
-	(void)state;
 	expect("<?xml version='1.0'?><R xmlns='http://x/'><N>b&amp;c</N>"
 	       "<!-- no --><C><Key a='1'> x </Key><Size/></C></R>",
 	       "N=b&c\nC/Key= x \nC/Size=\nC=\n");
@@ -53,7 +52,7 @@ static void refuse(const char *text, size_t len)
 	buf_close(&seen);
 }
 
-static void rejects_invalid_responses(void **state)
+static void rejects_invalid_responses(void **)
 {
 	static const char *const bad[] = {
 		"", "no", "<a><b></a>", "<a>&b;</a>",
@@ -61,7 +60,6 @@ static void rejects_invalid_responses(void **state)
 	};
 	char deep[1000] = "<a>", wide[BUF_MAX_LINE + 100] = "<a><b>";
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++)
 		refuse(bad[i], strlen(bad[i]));
 	/* An empty element whose path is too long. */
@@ -75,13 +73,12 @@ static void rejects_invalid_responses(void **state)
 }
 
 /* Any truncated or mutated response is either parsed or rejected. */
-static void survives_damaged_responses(void **state)
+static void survives_damaged_responses(void **)
 {
 	static const char good[] = "<R><A>1&lt;</A><B><C>2</C><D/></B></R>";
 	struct buf seen;
 	struct err e;
 
-	(void)state;
 	for (size_t len = 0; len < sizeof(good); len++)
 		for (size_t at = 0; at < len; at++) {
 			char text[sizeof(good)];

@@ -8,7 +8,7 @@
 
 #include "util/pack/tar_from_files.h"
 
-static void a_trailing_slash_makes_a_temporary_directory(void **state)
+static void a_trailing_slash_makes_a_temporary_directory(void **)
 {
 	const char *const paths[] = { "/dev/null", NULL };
 	const char *const names[] = { "var/tmp/" };
@@ -18,7 +18,6 @@ static void a_trailing_slash_makes_a_temporary_directory(void **state)
 	char piece[512];
 	size_t len;
 
-	(void)state;
 	assert_non_null(tar);
 	do {
 		assert_int_equal(tar_from_files_read(&t, piece, sizeof(piece),

@@ -13,12 +13,10 @@ struct input {
 	size_t len;
 };
 
-static int pull(void *arg, const void **out_data, size_t *out_len,
-                struct err *e)
+static int pull(void *arg, const void **out_data, size_t *out_len, struct err *)
 {
 	struct input *in = arg;
 
-	(void)e;
 	*out_data = in->data;
 	*out_len = in->len;
 	in->len = 0;
@@ -44,36 +42,33 @@ static int read_first(size_t len, struct buf *out, struct err *e)
 	return rc;
 }
 
-static void only_the_first_file_is_read(void **state)
+static void only_the_first_file_is_read(void **)
 {
 	struct buf out = BUF_INIT(100);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(read_first(SIZE_MAX, &out, &e), 0);
 	assert_string_equal(out.data, "first");
 	buf_close(&out);
 }
 
-static void a_truncated_file_is_an_error(void **state)
+static void a_truncated_file_is_an_error(void **)
 {
 	struct buf out = BUF_INIT(100);
 	struct err e = ERR_INIT;
 
-	(void)state;
 	assert_int_equal(read_first(TARBALL_BLOCK + 3, &out, &e), -1);
 	assert_int_equal(e.kind, ERR_CORRUPT);
 	buf_close(&out);
 }
 
-static void an_empty_archive_has_no_file(void **state)
+static void an_empty_archive_has_no_file(void **)
 {
 	static const char end[TARBALL_END];
 	struct input in = { end, sizeof(end) };
 	struct err e = ERR_INIT;
 	bool found = true;
 
-	(void)state;
 	assert_int_equal(tarball_read_one(pull, &in, NULL, NULL, &found, &e),
 	                 0);
 	assert_false(found);

@@ -35,9 +35,8 @@ static void check_fails(const char *script, unsigned timeout_ms,
 	strvec_clear(&env);
 }
 
-static void a_program_is_stopped_at_its_limits(void **state)
+static void a_program_is_stopped_at_its_limits(void **)
 {
-	(void)state;
 	check_fails("exec sleep 600", 50, "did not exit within 50 ms");
 	check_fails("exec sleep 600 >&-", 50, "did not exit within 50 ms");
 	check_fails("exec yes", 600000, "printed more than 100 B");
