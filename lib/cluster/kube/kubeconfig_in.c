@@ -363,7 +363,7 @@ static int read_plugin(struct kubeconfig_in *k, const struct entry *user,
 static int read_context(struct kubeconfig_in *k, const struct files *f,
                         const char *name, struct err *e)
 {
-	struct entry context = { .map = NULL }, cluster = context;
+	struct entry context = { .file = "" }, cluster = context;
 	struct entry user = context;
 
 	for (size_t i = 0; name[0] == '\0' && i < f->paths.count; i++)
