@@ -30,6 +30,7 @@ WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wvla -Wformat=2 \
 ifdef WERROR
 WARN += -Werror
 endif
+STD  := -std=c23
 OPT  ?= -O2 -g
 HARD := -fPIE -fstack-protector-strong
 ifdef SAN
@@ -41,7 +42,7 @@ endif
 CPPFLAGS += -D_GNU_SOURCE -Ilib -I. -I$(BUILD)/gen
 # The target `requirements` reports missing libraries.
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
-ALL_CFLAGS = -std=c23 $(OPT) $(WARN) $(HARD) -UNDEBUG $(CFLAGS) $(PKG_CFLAGS)
+ALL_CFLAGS = $(STD) $(OPT) $(WARN) $(HARD) -UNDEBUG $(CFLAGS) $(PKG_CFLAGS)
 # libarchive needs libxml2 only for a format that we do not use.
 LDLIBS = $(filter-out -lxml2,\
            $(shell pkg-config $(if $(STATIC),--static) --libs $(PKGS))) -lpthread
@@ -110,7 +111,7 @@ $(BUILD)/gen/%.pb-c.c $(BUILD)/gen/%.pb-c.h: lib/%.proto | requirements
 # Warnings are disabled for generated code.
 $(BUILD)/gen/%.o: $(BUILD)/gen/%.c
 	$(call say,CC,$<)
-	$(Q)$(CC) $(CPPFLAGS) -std=c23 $(OPT) $(HARD) -w -c -o $@ $<
+	$(Q)$(CC) $(CPPFLAGS) $(STD) $(OPT) $(HARD) -w -c -o $@ $<
 
 define compile
 $(call say,CC,$<)
@@ -175,7 +176,7 @@ layers: all $(LIB)
 # Compiler flags for tools such as clang-tidy.  Nothing else may be printed.
 print-flags: say =
 print-flags: $(PB_C)
-	@printf '%s\n' '$(CPPFLAGS) -std=c23 $(PKG_CFLAGS)'
+	@printf '%s\n' '$(CPPFLAGS) $(STD) $(PKG_CFLAGS)'
 
 # ---- installation ----
 

@@ -21,7 +21,7 @@ $(BUILD)/tests/etcd/store_contract: %: %.o $(LIB)
 
 $(BUILD)/tests/etcd/share.so: tests/etcd/share.c
 	$(call say,LD,$@)
-	$(Q)mkdir -p $(@D) && $(CC) -D_GNU_SOURCE -std=c23 -O2 $(WARN) -fPIC \
+	$(Q)mkdir -p $(@D) && $(CC) -D_GNU_SOURCE $(STD) -O2 $(WARN) -fPIC \
 	    -shared -o $@ $<
 
 .PHONY: etcd-tests

@@ -5,6 +5,8 @@
 #include <immintrin.h>
 #define HAVE_FAST 1
 #elif defined(__aarch64__) && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
+#include <arm_acle.h>
+#include <arm_neon.h>
 #include <sys/auxv.h>
 #define HAVE_FAST 1
 #endif
@@ -145,32 +147,13 @@ static int fast(void)
 	       __builtin_cpu_supports("pclmul");
 }
 #else
-/* Assembly, because clang before 16 offers the intrinsics only if the whole
- * file is compiled for a CPU that has them. */
-#define FAST
+#define FAST __attribute__((target("+crc+crypto")))
+#define step8 __crc32cb
+#define step64(crc, bytes) __crc32cd((uint32_t)(crc), bytes)
 
-static inline uint32_t step8(uint32_t crc, unsigned char byte)
+FAST static unsigned long long carryless(uint32_t a, uint32_t b)
 {
-	__asm__ volatile(".arch_extension crc\n\tcrc32cb %w0, %w0, %w1"
-	                 : "+r"(crc) : "r"(byte));
-	return crc;
-}
-
-static inline unsigned long long step64(unsigned long long crc,
-                                        unsigned long long bytes)
-{
-	__asm__ volatile(".arch_extension crc\n\tcrc32cx %w0, %w0, %x1"
-	                 : "+r"(crc) : "r"(bytes));
-	return crc;
-}
-
-static unsigned long long carryless(uint32_t a, uint32_t b)
-{
-	unsigned long long x = a, y = b;
-
-	__asm__ volatile(".arch_extension aes\n\tpmull %0.1q, %0.1d, %1.1d"
-	                 : "+w"(x) : "w"(y));
-	return x;
+	return (unsigned long long)vmull_p64(a, b);
 }
 
 static int fast(void)
