@@ -87,3 +87,10 @@ add_bucket() {
 		{endpoint: '192.168.0.10:9000', bucket_name: backups, folder: prod,
 		access_key: known, secret_key: secret, custom_ca: \"$ca\"}}"}"
 }
+
+# Give a host the libraries of build/lifeboat that it lacks.
+copy_libraries() { # HOST
+	ldd "$root/build/lifeboat" | awk '$3 ~ /^\// { print substr($3, 2) }' |
+		tar -ch -C / --transform 's|.*/||' -T - |
+		"$lab" ssh "root@$1" tar -x -C "/usr/lib/$(uname -m)-linux-gnu" --skip-old-files
+}

@@ -23,9 +23,7 @@ setup() {
 
 # Copy the executable to /root, and the libraries that the host lacks.
 download() { # HOST
-	ldd "$root/build/lifeboat" | awk '$3 ~ /^\// { print "usr" $3 }' |
-		sed 's|^usr/usr|usr|' | tar -ch -C / -T - |
-		"$lab" ssh "root@$1" tar -x -C / --skip-old-files
+	copy_libraries "$1"
 	"$lab" ssh "root@$1" 'cat >lifeboat; chmod +x lifeboat' <"$root/build/lifeboat"
 }
 

@@ -74,9 +74,7 @@ join_control_plane() { # HOST
 }
 
 install_daemon() { # HOST OPTION...
-	ldd "$root/build/lifeboat" | awk '$3 ~ /^\// { print "usr" $3 }' |
-		sed 's|^usr/usr|usr|' | tar -ch -C / -T - |
-		on "$1" tar -x -C / --skip-old-files
+	copy_libraries "$1"
 	on "$1" 'cat >lifeboat; chmod +x lifeboat' <"$root/build/lifeboat"
 	on "$1" ./lifeboat daemon install "${@:2}"
 }

@@ -141,6 +141,12 @@ agents_are_gone() { ! host 'pgrep -f "[l]ifeboat-onhost"' >/dev/null; }
 	[ "$(host 'ls /var/lib/lifeboat/bundles' | wc -l)" -eq 2 ]
 }
 
+@test "the bundle works with a library from outside the loader's own directories" {
+	mkdir libraries
+	cp "$(ldd "$bin/lifeboat" | awk '/libyaml/ { print $3 }')" libraries
+	LD_LIBRARY_PATH=$PWD/libraries run -0 lifeboat snapshot list --cluster cluster.yml
+}
+
 @test "a lifeboat that the user installed is kept" {
 	add_program lifeboat 'echo own'
 	run -0 lifeboat restore cleanup

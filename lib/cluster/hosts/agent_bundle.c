@@ -5,11 +5,13 @@
 #include "util/base/digest.h"
 #include "util/base/executable.h"
 #include "util/base/proc.h"
+#include "util/base/str.h"
 #include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/net/ca_bundle.h"
 #include "util/pack/tarball.h"
 
+#define LIBC "libc.so.6"
 #define PLUGINS "/usr/lib/cni"
 #define OR_NO_NETWORK \
 	"or set network.plugin to none and deploy your own pod network"
@@ -25,21 +27,31 @@ static void add_file(struct agent_bundle *o, const char *from, const char *name)
 }
 
 /* Add the libraries in the output of ldd: " libx.so.1 => /lib/libx.so.1
- * (0x7f...)", or the loader without an arrow. */
-static void add_libraries(struct agent_bundle *o, char *output)
+ * (0x7f...)", or the loader without an arrow.  The image has no ld.so.cache, so
+ * all libraries go into the C library's directory, which the loader knows. */
+static int add_libraries(struct agent_bundle *o, char *output, struct err *e)
 {
-	char *line;
+	const char *libc = strstr(output, "\t" LIBC " => ");
+	char *line, dir[PATH_MAX];
 
+	if (libc == NULL || sscanf(libc, " %*s => /%1000s", dir) != 1 ||
+	    !str_has_suffix(dir, LIBC))
+		return err_set(e, ERR_SYS, "ldd does not find " LIBC);
+	dir[strlen(dir) - strlen(LIBC)] = '\0';
 	while ((line = strsep(&output, "\n")) != NULL) {
-		char *path = strstr(line, "=> ");
+		char *arrow = strstr(line, "=> "), *path;
 
 		if (line[0] != ' ' && line[0] != '\t')
 			continue;
-		path = path != NULL ? path + 3 : line + strspn(line, " \t");
+		path = arrow != NULL ? arrow + 3 : line + strspn(line, " \t");
 		path[strcspn(path, " ")] = '\0';
-		if (path[0] == '/' && !strvec_has(&o->paths, path))
-			add_file(o, path, path + 1);
+		if (path[0] != '/' || strvec_has(&o->paths, path))
+			continue;
+		strvec_add(&o->paths, "%s", path);
+		strvec_add(&o->names, "%s%s", arrow != NULL ? dir : "",
+		           arrow != NULL ? basename(path) : path + 1);
 	}
+	return 0;
 }
 
 /* Add the shared libraries that ldd reports for the programs. */
@@ -59,8 +71,7 @@ static int add_dependencies(struct agent_bundle *o, struct err *e)
 		return err_set(e, ERR_SYS, "ldd cannot list the libraries that "
 		               "Lifeboat needs");
 	proc_output(&p, &output);
-	add_libraries(o, output.data);
-	return 0;
+	return add_libraries(o, output.data, e);
 }
 
 static int add_programs(struct agent_bundle *o, const char *const *programs,
