@@ -29,7 +29,10 @@ stop_cleanly() {
 	until_true logged_times 'msg=pruned\|pruned' 2
 	stop_cleanly
 	[ "$(snapshots)" -ge 2 ]
-	[ "$(snapshots)" -le 3 ]
+	# A delayed snapshot can start in the same second as the next one, and
+	# retention counts those as one.  The stop may precede the last pruning.
+	run -0 "$snapshotd" list --dir "$folder" --json
+	jq -e '[.. | .taken? // empty] | unique | length | . == 2 or . == 3' <<<"$output"
 	[ "$(times 'verdict=verified')" -ge 4 ]
 	logged 'started.*schedule="every 1s"'
 	logged 'reason=first'
