@@ -47,10 +47,11 @@ ALL_CFLAGS = $(STD) $(OPT) $(WARN) $(HARD) -UNDEBUG $(CFLAGS) $(PKG_CFLAGS)
 LDLIBS = $(filter-out -lxml2,\
            $(shell pkg-config $(if $(STATIC),--static) --libs $(PKGS))) -lpthread
 # Do not export our symbols: they would replace those of a shared library that
-# uses the same name, such as yaml_free() in libyaml.
+# uses the same name, such as yaml_free() in libyaml.  Other archives must export
+# theirs, because clang links the malloc() of ASan from one.
 ALL_LDFLAGS = $(if $(STATIC),-static-pie,-pie) \
               -Wl,-z,relro,-z,now -Wl,--as-needed \
-              -Wl,--exclude-libs,ALL \
+              -Wl,--exclude-libs,liblifeboat.a:libprograms.a \
               $(filter -fsanitize=%,$(HARD)) $(LDFLAGS)
 
 Q := $(if $(V),,@)
