@@ -18,6 +18,8 @@ export LIFEBOAT_PROFILE=off
 
 # Some tests preload a library, which a build with SAN=1 would refuse.
 export ASAN_OPTIONS=verify_asan_link_order=0:${ASAN_OPTIONS-}
+# Otherwise clang's malloc() reads the clock, and libfaketime then calls malloc().
+ASAN_OPTIONS=allocator_release_to_os_interval_ms=-1:$ASAN_OPTIONS
 
 # Skip the current test unless `scripts/check --long` runs it.
 long() { # [REASON]
