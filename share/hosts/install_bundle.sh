@@ -1,12 +1,13 @@
 #!/bin/sh
 # Install an agent bundle on a host without Docker.  Runs as root.
 #
-#   install_bundle.sh HOME DIGEST ACTIVATE LOADER LIBRARY_DIRECTORY...
+#   install_bundle.sh HOME DIGEST ACTIVATE LOADER LIBC
 #
 # If the host lacks the bundle, this prints "lifeboat-send" and reads it as a
 # tar archive from standard input.  It prints "lifeboat-done" on success.  With
-# ACTIVATE=1 the bundle becomes the current one.  LOADER is the path of the
-# dynamic loader in the bundle, or "-" for a static executable.
+# ACTIVATE=1 the bundle becomes the current one.  LOADER and LIBC are the paths
+# of the dynamic loader and the C library in the bundle, or "-" for a static
+# executable.  The other libraries are in the directory of LIBC.
 #
 # The shell reads this script from standard input too, so all of it must be
 # parsed before the archive is requested.
@@ -43,7 +44,7 @@ add_launchers() {
 			continue
 		fi
 		printf '#!/bin/sh\nexec %s --library-path %s %s "$@"\n' \
-			"$bundle/$loader" "${libraries#:}" "$bundle/usr/bin/$name" \
+			"$bundle/$loader" "$bundle/${libc%/*}" "$bundle/usr/bin/$name" \
 			>"$part/launch/$name"
 		chmod 755 "$part/launch/$name"
 	done
@@ -103,9 +104,7 @@ main() {
 	set -eu
 	umask 022
 	PATH=/usr/sbin:/usr/bin:/sbin:/bin:$PATH
-	home=$1 digest=$2 activate=$3 loader=$4 bundle=$1/bundles/$2 libraries=
-	shift 4
-	for directory; do libraries=$libraries:$bundle/$directory; done
+	home=$1 digest=$2 activate=$3 loader=$4 libc=$5 bundle=$1/bundles/$2
 	check_directory "$home"
 	check_directory "$home/bundles"
 	[ -d "$bundle" ] || unpack

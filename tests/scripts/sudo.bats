@@ -147,6 +147,18 @@ agents_are_gone() { ! host 'pgrep -f "[l]ifeboat-onhost"' >/dev/null; }
 	LD_LIBRARY_PATH=$PWD/libraries run -0 lifeboat snapshot list --cluster cluster.yml
 }
 
+@test "the bundle has its loader in the usual place if ldd prints it with an arrow" {
+	local loader
+
+	loader=$(ldd "$bin/lifeboat" | awk '$1 ~ /^\// { print $1 }')
+	mkdir programs
+	printf '#!/bin/sh\n%s "$@" | sed "s|%s|& => %s|"\n' \
+		"$(command -v ldd)" "$loader" "$(realpath "$loader")" >programs/ldd
+	chmod +x programs/ldd
+	PATH=$PWD/programs:$PATH run -0 lifeboat snapshot list --cluster cluster.yml
+	host "/usr/sbin/chroot /var/lib/lifeboat/current /usr/bin/lifeboat version"
+}
+
 @test "a lifeboat that the user installed is kept" {
 	add_program lifeboat 'echo own'
 	run -0 lifeboat restore cleanup

@@ -26,30 +26,30 @@ static void add_file(struct agent_bundle *o, const char *from, const char *name)
 	strvec_add(&o->names, "%s", name);
 }
 
-/* Add the libraries in the output of ldd: " libx.so.1 => /lib/libx.so.1
- * (0x7f...)", or the loader without an arrow.  The image has no ld.so.cache, so
- * all libraries go into the C library's directory, which the loader knows. */
+/* Add the files in the output of ldd: "NAME => PATH (0x7f...)", or only NAME.
+ * The loader has an absolute name.  The image has no ld.so.cache, so the
+ * libraries go into the C library's directory, which the loader knows. */
 static int add_libraries(struct agent_bundle *o, char *output, struct err *e)
 {
 	const char *libc = strstr(output, "\t" LIBC " => ");
-	char *line, dir[PATH_MAX];
+	char *line, dir[1001], name[1001], path[1001];
 
 	if (libc == NULL || sscanf(libc, " %*s => /%1000s", dir) != 1 ||
 	    !str_has_suffix(dir, LIBC))
 		return err_set(e, ERR_SYS, "ldd does not find " LIBC);
 	dir[strlen(dir) - strlen(LIBC)] = '\0';
 	while ((line = strsep(&output, "\n")) != NULL) {
-		char *arrow = strstr(line, "=> "), *path;
+		int words = sscanf(line, "%1000s => %1000s", name, path);
+		const char *from = words == 2 ? path : name;
 
-		if (line[0] != ' ' && line[0] != '\t')
+		if (line[0] != '\t' || words < 1 || from[0] != '/' ||
+		    strvec_has(&o->paths, from))
 			continue;
-		path = arrow != NULL ? arrow + 3 : line + strspn(line, " \t");
-		path[strcspn(path, " ")] = '\0';
-		if (path[0] != '/' || strvec_has(&o->paths, path))
-			continue;
-		strvec_add(&o->paths, "%s", path);
-		strvec_add(&o->names, "%s%s", arrow != NULL ? dir : "",
-		           arrow != NULL ? basename(path) : path + 1);
+		strvec_add(&o->paths, "%s", from);
+		if (name[0] == '/')
+			strvec_add(&o->names, "%s", name + 1);
+		else
+			strvec_add(&o->names, "%s%s", dir, name);
 	}
 	return 0;
 }

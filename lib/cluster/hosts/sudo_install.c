@@ -3,34 +3,19 @@
 
 #include "cluster/hosts/agent_bundle.h"
 #include "util/base/embed.h"
-#include "util/base/str.h"
 
 EMBED_FILE(install_script, "share/hosts/install_bundle.sh");
 EMBED_FILE(private_home_script, "share/hosts/private_home.sh");
 
 enum { PIECE = 1 << 16 };
 
-/* Add the script's arguments LOADER and LIBRARY_DIRECTORY. */
-static void add_libraries(struct strvec *words, const struct agent_bundle *b)
+/* Return the name in the bundle that contains `part`, or "-". */
+static const char *name_with(const struct agent_bundle *b, const char *part)
 {
-	const char *loader = "-";
-
 	for (size_t i = 0; i < b->names.count; i++)
-		if (strstr(b->names.list[i], "/ld-linux") != NULL)
-			loader = b->names.list[i];
-	strvec_add(words, "%s", loader);
-	for (size_t i = 0; i < b->names.count; i++) {
-		const char *name = b->names.list[i];
-		const char *slash = strrchr(name, '/');
-		char directory[PATH_MAX];
-
-		if (slash == NULL || strstr(slash, ".so") == NULL)
-			continue;
-		str_copy_upto(directory, sizeof(directory), name,
-		              (size_t)(slash - name));
-		if (!strvec_has(words, directory))
-			strvec_add(words, "%s", directory);
-	}
+		if (strstr(b->names.list[i], part) != NULL)
+			return b->names.list[i];
+	return "-";
 }
 
 static int upload(struct ssh_exec *x, const struct agent_bundle *b,
@@ -80,7 +65,8 @@ static int install(struct fleet_host *h, const struct agent_bundle *b,
 	strvec_add(&words, "%s", l->home);
 	strvec_add(&words, "%s", b->digest);
 	strvec_add(&words, "%d", activate);
-	add_libraries(&words, b);
+	strvec_add(&words, "%s", name_with(b, "/ld-linux"));
+	strvec_add(&words, "%s", name_with(b, "/libc.so"));
 	if (strvec_check(&words, e) < 0 ||
 	    transport_sudo_exec(&x, h, (const char *const *)words.list,
 	                        WAIT_PROGRAM, e) < 0 ||
