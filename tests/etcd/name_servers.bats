@@ -62,8 +62,9 @@ managed() {
 	install -D lifeboat $bundle/usr/bin/lifeboat-snapshotd
 	mkdir -p $bundle/{,var/}tmp /stage
 	# The static executable has no libraries.
-	ldd lifeboat | awk '$1 ~ /^\// { print $1 }' | xargs -r cp --parents -t $bundle
-	ldd lifeboat | awk '$3 ~ /^\// { print $3 }' |
+	ldd lifeboat >libraries || true
+	awk '$1 ~ /^\// { print $1 }' libraries | xargs -r cp --parents -t $bundle
+	awk '$3 ~ /^\// { print $3 }' libraries |
 		xargs -r install -D -t "$bundle/lib/$(uname -m)-linux-gnu"
 	ln -s $bundle /var/lib/lifeboat/current
 	echo 'nodes: [{address: 192.0.2.1, user: rke, role: [controlplane, etcd, worker]}]' >cluster.yml

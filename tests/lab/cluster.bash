@@ -88,8 +88,9 @@ add_bucket() {
 		access_key: known, secret_key: secret, custom_ca: \"$ca\"}}"}"
 }
 
-# Give a host the libraries of build/lifeboat that it lacks.
-copy_libraries() { # HOST
+# Copy the executable to /root, and the libraries that the host lacks.
+download() { # HOST
+	"$lab" ssh "root@$1" 'cat >lifeboat; chmod +x lifeboat' <"$root/build/lifeboat"
 	ldd "$root/build/lifeboat" | awk '$3 ~ /^\// { print substr($3, 2) }' |
 		tar -ch -C / --transform 's|.*/||' -T - |
 		"$lab" ssh "root@$1" tar -x -C "/usr/lib/$(uname -m)-linux-gnu" --skip-old-files

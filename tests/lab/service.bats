@@ -21,12 +21,6 @@ setup() {
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
 
-# Copy the executable to /root, and the libraries that the host lacks.
-download() { # HOST
-	copy_libraries "$1"
-	"$lab" ssh "root@$1" 'cat >lifeboat; chmod +x lifeboat' <"$root/build/lifeboat"
-}
-
 admin_kubectl() { "$lab" run kubectl --kubeconfig admin.conf "$@"; }
 
 # Run the commands on standard input as root on m1, with access to the API.

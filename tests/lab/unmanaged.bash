@@ -74,8 +74,7 @@ join_control_plane() { # HOST
 }
 
 install_daemon() { # HOST OPTION...
-	copy_libraries "$1"
-	on "$1" 'cat >lifeboat; chmod +x lifeboat' <"$root/build/lifeboat"
+	download "$1"
 	on "$1" ./lifeboat daemon install "${@:2}"
 }
 
