@@ -102,7 +102,8 @@ int rescue_end_check_replay(struct rescue *r, const struct rescue_source *s,
                             struct err *e)
 {
 	*out_stale = false;
-	if (!rescue_has_end(s) || !rescue_end_is_inferred(s))
+	if (!rescue_has_end(s) ||
+	    !(rescue_end_is_inferred(s) || (s->has_own_log && !next->aligned)))
 		return 0;
 	for (size_t i = 0; !*out_stale && i < r->source_count; i++) {
 		const struct rescue_source *w = r->sources[i];

@@ -79,6 +79,22 @@ bool rescue_match_ends_elsewhere(const struct rescue_source *s,
 	       tried == FOREIGN_PUTS_MIN;
 }
 
+bool rescue_match_compacted(const struct rescue_source *s,
+                            const struct raft_log *log)
+{
+	const size_t end = raft_log_position(log, s->own_index + 1);
+
+	for (size_t i = 0; s->compacted > 0 && i < end; i++) {
+		const struct protobuf_field body =
+			rescue_body(&log->entries[i]);
+
+		if (body.number == REQUEST_COMPACT &&
+		    field_of(&body, COMPACT_REVISION).varint == s->compacted)
+			return true;
+	}
+	return false;
+}
+
 int rescue_match_find_written(struct rescue_log *wal,
                               const struct row_store_list *rows, size_t *at,
                               struct err *e)

@@ -136,13 +136,16 @@ static int run_trial(struct trial *t, uint64_t *out_bump, struct err *e)
 /* ---- the snapshot ---- */
 
 /* Return whether `x` has a state to compare with the snapshot `s`.  A database
- * that has lost all later rows shows no more than a missing one. */
+ * that has lost all later rows, and those that `log` wrote, shows no more than
+ * a missing one. */
 static bool is_comparable(const struct rescue_source *x,
-                          const struct rescue_source *s)
+                          const struct rescue_source *s,
+                          const struct raft_log *log)
 {
 	return x != NULL && x->has_state &&
 	       (!rescue_is_member(x) || rescue_has_end(x) ||
-	        x->own_revision > s->state.revision);
+	        x->own_revision > s->state.revision ||
+	        rescue_match_ends_in(x, log));
 }
 
 /* This cheap test spares most snapshots a replay. */
@@ -150,7 +153,7 @@ static bool may_continue(const struct rescue_source *member,
                          const struct rescue_source *s,
                          const struct raft_log *log)
 {
-	return is_comparable(member, s) &&
+	return is_comparable(member, s, log) &&
 	       member->state.revision > s->state.revision &&
 	       member->state.revision - s->state.revision <= log->count &&
 	       rescue_rows_compare(s, member) == NULL;
@@ -184,7 +187,7 @@ static int find_later(const struct rescue *r, struct trial *t,
 
 	t->member = may_continue(own, t->snapshot, t->log) ? own
 	                                                   : find_within(r, t);
-	if (t->member != NULL || is_comparable(own, t->snapshot))
+	if (t->member != NULL || is_comparable(own, t->snapshot, t->log))
 		return 0;
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *x = r->sources[i];
@@ -204,10 +207,11 @@ static int find_later(const struct rescue *r, struct trial *t,
 	return 0;
 }
 
-static bool is_only_state(const struct rescue *r, const struct rescue_source *s)
+static bool is_only_state(const struct rescue *r, const struct rescue_source *s,
+                          const struct raft_log *log)
 {
 	for (size_t i = 0; i < r->source_count; i++)
-		if (r->sources[i] != s && is_comparable(r->sources[i], s))
+		if (r->sources[i] != s && is_comparable(r->sources[i], s, log))
 			return false;
 	return true;
 }
@@ -244,7 +248,7 @@ static int may_assume(const struct rescue *r, const struct rescue_source *s,
 	bool has_row = false;
 
 	*out = rescue_is_member(s) ||
-	       (is_only_state(r, s) && is_newest(r, &wal->log));
+	       (is_only_state(r, s, &wal->log) && is_newest(r, &wal->log));
 	if (*out && may_be_later &&
 	    rescue_match_wrote_any(wal, &s->rows, &has_row, e) < 0)
 		return -1;
@@ -253,7 +257,8 @@ static int may_assume(const struct rescue *r, const struct rescue_source *s,
 }
 
 /* A database from before the restore may have been put back into the member's
- * directory.  Its index then has nothing to do with that WAL. */
+ * directory.  Its index and its compaction then have nothing to do with that
+ * WAL. */
 static bool may_be_put_back(const struct rescue_source *s,
                             const struct raft_log *log)
 {
@@ -265,7 +270,8 @@ static bool may_be_put_back(const struct rescue_source *s,
 	       ((s->own_index > log->last_index && !log->damaged_end) ||
 	        !timeline_is_seeded(at)) &&
 	       revision_set_covers(&s->covered, revision_set_at(2),
-	                           revision_set_at(s->state.revision + 1));
+	                           revision_set_at(s->state.revision + 1)) &&
+	       !rescue_match_compacted(s, log);
 }
 
 /* A source that ends with a row from the WAL is from after the restore. */

@@ -91,7 +91,8 @@ static bool may_be_damaged_copy(const struct row_store_row *a,
 }
 
 /* If only the first block of a page is stale, a row begins in it and ends with
- * other data.  The rest of that page is then unreadable. */
+ * other data.  The rest of that page is then unreadable, unless that is its
+ * last row. */
 static bool may_be_torn(const struct rescue_source *s,
                         const struct row_store_row *row,
                         const struct row_store_row *original)
@@ -100,7 +101,9 @@ static bool may_be_torn(const struct rescue_source *s,
 	const struct record parsed = row_store_record(row);
 	const struct revision next = { .main = row->main, .sub = row->sub + 1 };
 
-	return !has_checksum(s, row) && !revision_set_has(&s->covered, next) &&
+	return !has_checksum(s, row) &&
+	       (!revision_set_has(&s->covered, next) ||
+	        rescue_end_may_be_stale(s)) &&
 	       row->len == original->len && head < row->len &&
 	       parsed.value_len > 0 && parsed.value <= row->value + head &&
 	       memcmp(row->value, original->value, head) == 0;
