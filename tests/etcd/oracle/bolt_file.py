@@ -28,8 +28,10 @@ def walk(db, page):
 
 
 def walk_rows(db):
-    root, = struct.unpack_from('<Q', dict(walk(db, root_page(db)))[b'key'])
-    return list(walk(db, root)) if root else []
+    """Walk the bucket `key`.  A small one has no pages, and is stored within its entry."""
+    bucket = dict(walk(db, root_page(db)))[b'key']
+    root, = struct.unpack_from('<Q', bucket)
+    return list(walk(db, root)) if root else leaf_rows(bucket[16:], 0)
 
 
 def with_large_pages(db, size=1 << 16):
