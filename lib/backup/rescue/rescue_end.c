@@ -101,9 +101,13 @@ int rescue_end_check_replay(struct rescue *r, const struct rescue_source *s,
                             const struct rescue_source *next, bool *out_stale,
                             struct err *e)
 {
+	/* Without its own WAL, an end may be unconfirmed because the database
+	 * is from another history.  Only its compaction then casts a doubt. */
+	const bool is_doubtful =
+		rescue_end_is_inferred(s) || (s->has_own_log && !next->aligned);
+
 	*out_stale = false;
-	if (!rescue_has_end(s) ||
-	    !(rescue_end_is_inferred(s) || (s->has_own_log && !next->aligned)))
+	if (!rescue_has_end(s) || !is_doubtful)
 		return 0;
 	for (size_t i = 0; !*out_stale && i < r->source_count; i++) {
 		const struct rescue_source *w = r->sources[i];

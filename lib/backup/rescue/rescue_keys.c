@@ -7,6 +7,7 @@
  * the revisions of the entries nor the state before the last compaction. */
 
 #include "backup/rescue/rescue_align.h"
+#include "backup/rescue/rescue_match.h"
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/request.h"
@@ -253,7 +254,7 @@ struct audit {
 	bool no_alarm, same_auth;
 	bool has_written;               /* if it may write, it has done so */
 	uint64_t next_revoke;           /* of a lease; UINT64_MAX: none */
-	uint64_t compaction;            /* see find_compaction() */
+	uint64_t compaction;            /* see rescue_match_compaction() */
 	/* For applying a request to one key. */
 	struct row_store single;
 	struct row_store_list rows;
@@ -506,23 +507,6 @@ static int check_entry(struct audit *a, struct err *e)
 	return 0;
 }
 
-/* Return the index of the last compaction, or UINT64_MAX if it is not among the
- * entries at those positions. */
-static uint64_t find_compaction(const struct rescue *r, size_t first,
-                                size_t end)
-{
-	for (size_t i = end; i-- > first;) {
-		const struct raft_log_entry *entry = &r->log->entries[i];
-		const struct protobuf_field body = rescue_body(entry);
-
-		if (body.number == REQUEST_COMPACT && r->data.compacted > 0 &&
-		    field_of(&body, COMPACT_REVISION).varint ==
-		            r->data.compacted)
-			return entry->index;
-	}
-	return UINT64_MAX;
-}
-
 static int check_entries(struct audit *a, size_t first, size_t end,
                          struct err *e)
 {
@@ -558,7 +542,8 @@ int rescue_keys(struct rescue *r, struct row_store *store, bool add_absent,
 		.settled = FINGERPRINT_SET_INIT,
 		.no_alarm = s->buckets[RESCUE_ALARM].n == 0, .same_auth = true,
 		.next_revoke = UINT64_MAX,
-		.compaction = find_compaction(r, first, end),
+		.compaction = rescue_match_compaction(r->log, r->data.compacted,
+		                                      first, end),
 		.single = ROW_STORE_INIT, .values = SPILL_ARENA_INIT,
 	};
 	int rc = -1;

@@ -79,20 +79,18 @@ bool rescue_match_ends_elsewhere(const struct rescue_source *s,
 	       tried == FOREIGN_PUTS_MIN;
 }
 
-bool rescue_match_compacted(const struct rescue_source *s,
-                            const struct raft_log *log)
+uint64_t rescue_match_compaction(const struct raft_log *log, uint64_t revision,
+                                 size_t first, size_t end)
 {
-	const size_t end = raft_log_position(log, s->own_index + 1);
-
-	for (size_t i = 0; s->compacted > 0 && i < end; i++) {
-		const struct protobuf_field body =
-			rescue_body(&log->entries[i]);
+	for (size_t i = end; revision > 0 && i-- > first;) {
+		const struct raft_log_entry *entry = &log->entries[i];
+		const struct protobuf_field body = rescue_body(entry);
 
 		if (body.number == REQUEST_COMPACT &&
-		    field_of(&body, COMPACT_REVISION).varint == s->compacted)
-			return true;
+		    field_of(&body, COMPACT_REVISION).varint == revision)
+			return entry->index;
 	}
-	return false;
+	return UINT64_MAX;
 }
 
 int rescue_match_find_written(struct rescue_log *wal,

@@ -13,9 +13,10 @@ bool rescue_match_ends_in(const struct rescue_source *s,
 /* Return whether `log` has none of the last few puts of `s` up to its index. */
 bool rescue_match_ends_elsewhere(const struct rescue_source *s,
                                  const struct raft_log *log);
-/* Return whether `log` has the compaction of `s`, at or before its index. */
-bool rescue_match_compacted(const struct rescue_source *s,
-                            const struct raft_log *log);
+/* Return the index of the last request for a compaction at `revision`, or
+ * UINT64_MAX if the entries from the position `first` up to `end` have none. */
+uint64_t rescue_match_compaction(const struct raft_log *log, uint64_t revision,
+                                 size_t first, size_t end);
 /* Find out whether `wal` has the put of any of the `rows`. */
 int rescue_match_wrote_any(struct rescue_log *wal,
                            const struct row_store_list *rows, bool *out,

@@ -264,6 +264,7 @@ static bool may_be_put_back(const struct rescue_source *s,
 {
 	const struct timeline_position at = { s->state.revision, s->own_index };
 	const struct raft_log_entry *first = rescue_match_first_write(log);
+	const size_t end = raft_log_position(log, s->own_index + 1);
 
 	return rescue_is_member(s) && rescue_has_index(s) && first != NULL &&
 	       s->own_index >= first->index &&
@@ -271,7 +272,7 @@ static bool may_be_put_back(const struct rescue_source *s,
 	        !timeline_is_seeded(at)) &&
 	       revision_set_covers(&s->covered, revision_set_at(2),
 	                           revision_set_at(s->state.revision + 1)) &&
-	       !rescue_match_compacted(s, log);
+	       rescue_match_compaction(log, s->compacted, 0, end) == UINT64_MAX;
 }
 
 /* A source that ends with a row from the WAL is from after the restore. */
