@@ -181,6 +181,17 @@ static bool is_cut_off(const struct rescue_input *in)
 	        rescue_match_first_write(in->log) == NULL);
 }
 
+/* Return whether the WAL of `in` began with a restore that `later` may have
+ * missed.  One that is cut off shows only the restore, which both can share. */
+static bool shows_other_restore(const struct rescue_input *in,
+                                const struct rescue_input *later)
+{
+	const uint64_t index = in->log->restored_index;
+
+	return index > 0 && (!is_cut_off(in) || later->log == NULL ||
+	                     later->log->restored_index != index);
+}
+
 /* Return whether the newest WALs of most members of `later` end before an entry
  * that it has committed. */
 static bool outruns_quorum(const struct rescue *r,
@@ -310,7 +321,7 @@ static int missed_restore(const struct rescue *r, const struct rescue_input *in,
 	    rescue_relation(r, head, later)->is_forced ||
 	    committed_in(later) <= head->log->last_index ||
 	    ends_before_database(head) ||
-	    (head->log->restored_index == 0 &&
+	    (!shows_other_restore(head, later) &&
 	     (later->log == NULL || head->log->count == 0 ||
 	      !outruns_quorum(r, later))))
 		return 0;

@@ -51,14 +51,20 @@ def has_unlinked_copy(sources):
         put = pack({1: key.encode(), 2: record.value})
         return early.wal_damage.startswith(WAL_CUT) and \
             not any(put in frame for frame in early.frames[:-1])
+    def is_purged_since_cut(early, later):
+        return early.wal_damage.startswith(WAL_CUT) and later.log_start > early.log_start and \
+            later.revision >= early.revision
+    def successors(early):
+        return [later for later in members
+                if later.revision > early.revision or is_purged_since_cut(early, later)]
     def is_linked(early):
         return any(early.log_start < record.mod <= early.revision and record.value and
                    not is_cut_off(early, key, record)
-                   for later in members if later.revision > early.revision and not later.data_damage
+                   for later in successors(early) if not later.data_damage
                    for key, record in later.state.items())
     return any(not is_linked(early) for early in members
-               if any(later.log_start >= early.revision or later.wal_damage
-                      for later in members if later.revision > early.revision))
+               if any(later.log_start >= early.revision or later.wal_damage or
+                      is_purged_since_cut(early, later) for later in successors(early)))
 
 
 def count_conflicts(a, b):

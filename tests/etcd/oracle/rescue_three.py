@@ -8,6 +8,7 @@ from rescue_damage import (FLIPPED_BIT, STALE_PAGE, WAL_GAP, cut_wal_at, remove_
 from rescue_staging import (Client, frame_with, leaf_with, purged_fully, purged_up_to, require,
                             require_data, require_end, require_histories, rng, with_stale_root,
                             without_rows)
+from wal_file import entry_index
 
 
 def record_three(recorder):
@@ -225,6 +226,19 @@ def wals_without_a_write_do_not_look_like_a_restore(judge, h):
     require(result.state == h.stopped[2].state, 'the data of the intact member', result)
 
 
+def wal_that_is_cut_after_a_shared_restore_is_the_same_history(judge, h):
+    member, peer = remove_database(rng, h.restored[0][0]), h.restored[0][1]
+    # The restore wrote one entry for each voter.
+    end = next(n for n, frame in enumerate(member.frames) if entry_index(frame) > member.voters)
+    result = judge.check([cut_wal_at(member, end, 10), peer])
+    require(result.state == peer.state, 'the data of the intact member', result)
+    result = judge.check([cut_wal_at(member, end, 10), purged_fully(h.missed)])
+    require(result.code == 4, 'two histories, because only one WAL shows a restore', result)
+    # A second restore with the same token leaves this WAL.
+    result = judge.run([member.but(frames=member.frames[:end]), peer])
+    require(result.code == 4, 'two histories, because the WAL ends normally', result)
+
+
 def origin_is_listed_only_with_its_own_members(judge, h):
     for whole, other in itertools.permutations([h.restored[0][0], h.restored[2][0]]):
         require_histories(judge, [whole, h.first_snapshot], [other.purged((10, other.revision))])
@@ -277,5 +291,6 @@ THREE = [
     database_shows_another_history_after_the_end_of_its_wal,
     wal_shows_the_history_of_a_database_without_rows, wal_without_its_cluster_id_is_compared,
     wals_without_a_write_do_not_look_like_a_restore, names_do_not_decide_between_histories,
+    wal_that_is_cut_after_a_shared_restore_is_the_same_history,
     origin_is_listed_only_with_its_own_members, database_without_a_common_row_is_another_history,
 ]
