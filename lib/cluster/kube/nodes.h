@@ -57,7 +57,11 @@ int nodes_wait(struct nodes *out, const struct session *session,
 bool nodes_is_ready_since(const struct nodes *now, const struct nodes_one *old);
 /* Create the Node objects that kubelets have not registered yet. *out_all is
  * false if the kubelets must register themselves, because some of their flags
- * apply only at registration. */
+ * apply only at registration.
+ *
+ * Call this only after the control plane's static pods have started. Until the
+ * kubelet reports, such a Node has no capacity, so the kubelet rejects new
+ * pods. It does not try a static pod again until it is restarted. */
 int nodes_create(const struct session *session, size_t *out_changed,
                  bool *out_all, struct err *e) MUST_USE;
 /* Update the labels, annotations and taints of each node, and add the number of

@@ -231,13 +231,14 @@ static int deploy_if_new(struct fleet_host *h, void *arg, struct err *e)
 /* Create the Node objects before the API servers are replaced. The controller
  * manager that assigns pod CIDRs may exit along with its API server, and
  * electing another takes a while. Errors are ignored because a later step tries
- * again. */
+ * again. An engine with static pods must start those first; see nodes.h. */
 static void make_nodes_early(struct rollout *r)
 {
 	struct err ignored = ERR_INIT;
 	bool all;
 
-	(void)!nodes_create(r->session, &r->changed, &all, &ignored);
+	if (!engine_traits(r->session->k.engine)->has_static_pods)
+		(void)!nodes_create(r->session, &r->changed, &all, &ignored);
 }
 
 /* On a former worker, nginx-proxy still holds the API server's port. */

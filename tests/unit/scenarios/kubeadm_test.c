@@ -74,6 +74,33 @@ static void a_restore_stops_all_components_after_one_inspection(void **)
 	scenario_expect("restore cluster ./sample.db", 0, "is restored");
 }
 
+/* The scheduler is the last static pod that a new host starts. */
+static void forbid_node_before_static_pods(struct host *h, const char *what)
+{
+	const char *node = world_text("/api/v1/nodes/node%d",
+	                              world_number(h) + 1);
+
+	if (strstr(what, "\"place\"") != NULL && world_object(node) != NULL &&
+	    strchr(h->roles, 'c') != NULL &&
+	    world_kubeadm(h, "kube-scheduler")->live.name == NULL)
+		world_violate("%s has no capacity for a static pod", node);
+}
+
+/* A kubelet would reject the pod, and would not try it again. */
+static void new_hosts_start_their_static_pods_before_their_nodes(void **)
+{
+	scenario_options.before_call = forbid_node_before_static_pods;
+	scenario_configure(ROLES " ce c", KUBEADM);
+	scenario_expect(UP, 0, "the cluster is up");
+	assert_int_equal(world_count_healthy("kube-scheduler"), 5);
+
+	(void)memset(world.hosts, 0, sizeof(world.hosts));
+	(void)memset(world.objects, 0, sizeof(world.objects));
+	scenario_configure(ROLES, KUBEADM);
+	scenario_expect("restore rebuild ./sample.db", 0, "is restored");
+	assert_int_equal(world_count_healthy("kube-scheduler"), 3);
+}
+
 static void status_reports_the_certificates_on_the_hosts(void **)
 {
 	struct cert_pair ca = CERT_PAIR_INIT;
@@ -203,6 +230,7 @@ int main(void)
 		SCENARIO(a_flag_that_was_added_by_hand_is_drift),
 		SCENARIO(other_commands_keep_flags_that_were_added_by_hand),
 		SCENARIO(a_restore_stops_all_components_after_one_inspection),
+		SCENARIO(new_hosts_start_their_static_pods_before_their_nodes),
 		SCENARIO(status_reports_the_certificates_on_the_hosts),
 		SCENARIO(cluster_info_follows_the_endpoint),
 		SCENARIO(cluster_info_follows_the_ca),
