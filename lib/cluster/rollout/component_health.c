@@ -154,8 +154,15 @@ int component_health_wait(struct fleet_host *h,
 		if (wait_more_after(&w, &why))
 			continue;
 		*e = why;
-		return why.kind == ERR_STOPPED ? -1
-		       : err_wrap(e, "health check timed out");
+		if (why.kind == ERR_STOPPED)
+			return -1;
+		/* A rejected static pod leaves no log, and is not retried. */
+		if (engine_traits(h->engine)->has_static_pods)
+			(void)err_hint(e, "run 'journalctl -u kubelet' on %s; "
+			               "if the kubelet denied admission to %s, "
+			               "fix the cause and restart the kubelet",
+			               h->node->address, c->name);
+		return err_wrap(e, "health check timed out");
 	}
 	return 0;
 }

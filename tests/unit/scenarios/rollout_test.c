@@ -245,6 +245,7 @@ static void expect_check_after_kill(const char *engine, const char *start)
 static void checks_the_container_of_a_killed_run(void **)
 {
 	expect_check_after_kill("", "/etcd/start");
+	assert_null(strstr(scenario_output(), "journalctl"));
 	assert_null(checks_output_has("so the old one was restarted"));
 	assert_int_equal(checks_count_with("etcd", CHANGED), 0);
 	scenario_assert(checks_cluster_runs);
@@ -254,6 +255,7 @@ static void checks_the_static_pod_of_a_killed_run(void **)
 {
 	use_kubeadm();
 	expect_check_after_kill("engine: kubeadm", "\"place\",\"etcd\"");
+	assert_null(checks_output_has("denied admission to etcd, fix"));
 }
 
 static void restarts_no_member_without_quorum_and_all_hosts(void **)
