@@ -93,6 +93,7 @@ static void run(const struct task *t, union task_result *out)
 		.prunes = u->prunes, .may_repair = u->may_repair,
 		.reads_back = u->reads_back,
 		.is_full = u->is_full && !has_resumed, .fresh = u->fresh,
+		.last_seen = d->dir.newest,
 		.inventory.upload_every_ms = upload_every_ms(t),
 		.inventory.snapshot_slack_s = d->metrics.max_age_s,
 	};

@@ -197,12 +197,17 @@ void reconcile_run(const struct reconcile_task *task,
 	int rc = upload_open(&w, &e);
 	const struct catalog_entry *newest =
 		catalog_newest(&w.local, CATALOG_INTACT, NULL);
+	/* A snapshot appears before the caller learns that it is complete. */
+	const bool is_unseen = newest != NULL && !newest->is_extra &&
+	                       strcmp(newest->name, task->last_seen) != 0;
 
 	task->memory->newest =
 		reconcile_mark(newest != NULL ? newest->name : "");
 	out->upload.logs_needed_from = INT64_MIN;
 	if (rc == 0)
 		rc = upload_fresh(&w, task->fresh, &e);
+	if (rc == 0 && is_unseen)
+		rc = upload_fresh(&w, newest->name, &e);
 	if (rc == 0)
 		rc = list(&w, deletes ? &none : &w.earlier, &e);
 	if (rc == 0) {

@@ -26,6 +26,7 @@ struct reconcile_task {
 	bool prunes, may_repair, reads_back;
 	bool is_full;                   /* as the change log's upload found */
 	const char *fresh;              /* a snapshot to upload first, or "" */
+	const char *last_seen;          /* the caller's newest snapshot */
 	struct inventory_options inventory;     /* only the slack is used */
 };
 

@@ -190,6 +190,27 @@ finds() { # recent|older TEXT ARG...
 	run ! logged 'failed\|pieces-stay'
 }
 
+@test "a snapshot passes the listing of a check that starts as it is published" {
+	start '' 'reconcile: {every: 1s}'
+	uploads_a_change
+	# Keep the snapshot's process alive after the file has got its name.
+	strace -fq -o trace -p "$daemon" -P "$folder" -e trace=fsync \
+		-e inject=fsync:delay_exit=3s 3>&- &
+	tracer=$!
+	snap_register tracer $tracer
+	until_true grep -q "TracerPid:.$tracer" "/proc/$daemon/status"
+	: >requests
+	kill -USR1 "$daemon"
+	until_true compgen -G "$folder/*-r*0$revision.tar.zst"
+	rules 'hold=prefix=a%2F(&|$)'
+	until_true counts 1 'PUT .*zst' requests
+	kill $tracer
+	wait $tracer || true
+	rules
+	until_true counts 2 'copied .*snapshots=1'
+	[ "$(count 'PUT .*zst' requests)" -eq 1 ]
+}
+
 @test "the daemon uploads before it lists, and reads no old file twice" {
 	long "it waits for the daemon's first checks"
 	add_history 30 0
