@@ -215,6 +215,8 @@ removed() { # ID
 	[ "$status" -eq 4 ]
 	grep "another new member, at http://.* is still a learner" "$D/stderr"
 	etcd_relaunch m4
+	# A new member exits if it gets the list of members from one that lags.
+	etcd_wait m4
 	replace m3
 	start_as_printed
 	wait_for_replace
