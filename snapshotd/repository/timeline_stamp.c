@@ -9,7 +9,7 @@ static uint64_t reached(const struct timeline_stamp *s)
 {
 	uint64_t revision = s->state.position.revision;
 
-	return s->logged > revision ? s->logged : revision;
+	return s->logged->revision > revision ? s->logged->revision : revision;
 }
 
 uint64_t timeline_stamp_prepare(struct timeline_stamp *s, struct store *store)
@@ -22,12 +22,16 @@ uint64_t timeline_stamp_prepare(struct timeline_stamp *s, struct store *store)
 	if (changelog_index_read(&l, store, &s->failure) == 0)
 		for (size_t i = 0; i < l.count; i++) {
 			const struct changelog_index_chain *c = &l.chains[i];
+			const struct timeline_id id = s->state.id;
+			const uint32_t age = id.number - c->timeline.number;
 
-			if (!timeline_is_same(c->timeline, s->state.id) ||
-			    c->last <= s->logged)
+			if (!timeline_is_set(c->timeline) ||
+			    c->timeline.series != id.series ||
+			    age >= TIMELINE_STAMP_LOGS ||
+			    c->last <= s->logged[age].revision)
 				continue;
-			s->logged = c->last;
-			s->logged_crc = c->last_crc;
+			s->logged[age].revision = c->last;
+			s->logged[age].crc = c->last_crc;
 		}
 	changelog_index_clear(&l);
 	return reached(s);
@@ -71,12 +75,12 @@ static bool is_new_timeline(const struct timeline_stamp *s,
 	    f->confirmed_revision < reached(s) ||
 	    timeline_contradicts(old->position, position(m)) ||
 	    rows_differ(f, m, old->position.revision, old->revision_crc) ||
-	    rows_differ(f, m, s->logged, s->logged_crc))
+	    rows_differ(f, m, s->logged->revision, s->logged->crc))
 		return true;
 	return timeline_state_has_returned(old, reached(s), position(m)) &&
 	       !rows_differ(f, m, old->earlier.revision, old->earlier_crc) &&
 	       !rows_match(f, m, old->position.revision, old->revision_crc) &&
-	       !rows_match(f, m, s->logged, s->logged_crc);
+	       !rows_match(f, m, s->logged->revision, s->logged->crc);
 }
 
 /* Return true if the snapshot has a row or the Kubernetes UID of an earlier
@@ -149,6 +153,24 @@ static uint32_t find_differing(const struct timeline_stamp *s,
 	return set;
 }
 
+/* Return the set of earlier timelines whose change logs etcd does not continue.
+ * The snapshot records this for the commands that read no logs. */
+static uint32_t find_abandoned(const struct timeline_stamp *s,
+                               struct timeline_id id,
+                               const struct take_facts *f,
+                               const struct manifest *m)
+{
+	struct timeline_id earlier = s->state.id;
+	uint32_t set = 0;
+
+	for (size_t i = 0; i < TIMELINE_STAMP_LOGS && earlier.number > 0;
+	     i++, earlier.number--)
+		if (f->confirmed_revision < s->logged[i].revision ||
+		    rows_differ(f, m, s->logged[i].revision, s->logged[i].crc))
+			set |= timeline_differs_bit(earlier, id);
+	return set;
+}
+
 static enum timeline_origin find_origin(const struct timeline_stamp *s,
                                         const struct timeline_state *state,
                                         const struct take_facts *f,
@@ -172,6 +194,8 @@ static void advance(const struct timeline_stamp *s,
 	if (!state->has_snapshot) {
 		state->differs = find_differing(s, state, f, m);
 		state->origin = find_origin(s, state, f, m);
+		/* A return to an older copy of the data is still a rollback. */
+		state->differs |= find_abandoned(s, state->id, f, m);
 	}
 	if (s->accept_reset && state->origin != TIMELINE_RESTORE)
 		state->origin = TIMELINE_ACCEPTED;

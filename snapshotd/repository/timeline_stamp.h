@@ -10,14 +10,20 @@
 #include "backup/take/take.h"
 #include "snapshotd/repository/timeline_state.h"
 
+enum { TIMELINE_STAMP_LOGS = 33 };      /* see timeline_differs_bit() */
+
 struct timeline_stamp {
 	const char *dir;
 	const struct catalog *snapshots;
 	bool accept_reset;              /* the operator has confirmed it */
 
 	struct timeline_state state;
-	uint64_t logged;                /* the change log's last revision */
-	uint32_t logged_crc;            /* of its rows; 0: unknown */
+	/* The ends of the change logs: of the timeline in `state`, then of its
+	 * predecessors. */
+	struct {
+		uint64_t revision;
+		uint32_t crc;           /* of its rows; 0: unknown */
+	} logged[TIMELINE_STAMP_LOGS];
 	struct err failure;             /* why the state is unknown */
 };
 

@@ -207,6 +207,37 @@ wipe() {
 	[ "$(listed '[.[].timeline] | unique | length')" -eq 3 ]
 }
 
+# Restore twice from a revision that only the change log of timeline 1 has passed.
+check_second_restore() { # KEY...: written after that restore
+	put a
+	start_daemon
+	until_true has_snapshots 1
+	etcd_ctl_at m snapshot save "$D/base.db"
+	put old1 old2
+	until_true is_logged old2
+	stop_daemon
+	restore_with_same_id m "$D/base.db"
+	save --name second --allow-lower-revision
+	put between1 between2 between3 between4
+	save --name third
+	restore_with_same_id m "$D/base.db"
+	for _ in {1..10}; do etcd_ctl_at m lease grant 600; done
+	put "$@"
+	save --name fourth --allow-lower-revision
+	[ "$(listed '[.[].timeline] | unique | length')" -eq 3 ]
+	is "a $*" "$folder/latest" --timeline "$(listed '.[-1].timeline')"
+	is "a old1 old2" "$folder/latest" --timeline 1
+}
+
+@test "a restored etcd does not rejoin a timeline whose change log has other rows" {
+	check_second_restore new1 new2 new3
+}
+
+@test "a restored etcd does not rejoin a timeline whose change log is ahead" {
+	long "another restore"
+	check_second_restore new1
+}
+
 @test "nodes that share a destination show one timeline for each history" {
 	mkdir "$D/nas" "$D/second" "$D/third"
 	put a b c d e a b c d e a b c d e

@@ -57,9 +57,9 @@ bool timeline_is_set(struct timeline_id id);
 bool timeline_is_same(struct timeline_id a, struct timeline_id b);
 /* Is `a` an earlier timeline of the same directory as `b`? */
 bool timeline_precedes(struct timeline_id a, struct timeline_id b);
-/* A timeline records which of its 32 predecessors had other rows at the same
- * revisions, as a set of bits. Return the bit for `earlier` in the set of
- * `later`, or 0 if it has none. */
+/* A timeline records which of its 32 predecessors had rows that its first
+ * snapshot contradicts or lacks, as a set of bits. Return the bit for `earlier`
+ * in the set of `later`, or 0 if it has none. */
 uint32_t timeline_differs_bit(struct timeline_id earlier,
                               struct timeline_id later);
 /* Write the ID in the form "2-9c1d2a3f" and return `out`. */
