@@ -31,7 +31,7 @@ lab_cluster_yml() {
 		page docs/create-cluster.md '4. Test a restore')
 	[ ${#step[@]} -eq 2 ]
 	run -0 "$lab" run bash -euxc "${step[0]}"
-	[ "$(grep -c ' Ready ' <<<"$output")" -eq 7 ]
+	[ "$(grep -cE '^[mw][0-9] +Ready ' <<<"$output")" -eq 7 ]
 	run -0 "$lab" run bash -euxc "${step[1]}"
 	[[ $output == *" etcd "*"first"* ]]
 
