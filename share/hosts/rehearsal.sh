@@ -143,6 +143,17 @@ remove_files() {
 	rm "$(listed manifests)"/.lifeboat-setup-*
 }
 
+# A killed setup leaves the file that it was writing, which may be the record.
+remove_partial_files() {
+	{
+		listed 'created|replaced'
+		echo "$(listed manifests)/.lifeboat-setup-begun"
+	} | while read -r path; do
+		part=${path%/*}/.${path##*/}.part
+		[ ! -f "$part" ] || rm "$part"
+	done
+}
+
 remove_empty_directories() {
 	{
 		listed created
@@ -159,6 +170,7 @@ discard() {
 	if grep -qs -e --rehearse "$(listed manifests)"/.lifeboat-setup-*; then
 		remove_files
 	fi
+	remove_partial_files
 	remove_empty_directories
 	listed replaced | while read -r path; do
 		exists "$(aside "$path")" || continue

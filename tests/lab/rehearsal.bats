@@ -47,6 +47,21 @@ load rehearsal
 	spare_is_clean
 }
 
+# The random kills of the next test rarely hit the write of the record.
+@test "a discard removes the partial files of a setup that has no record yet" {
+	long "another cluster"
+	on w2 "sh -s /etc/systemd/system/kubelet.service.d/zz-lifeboat-rehearsal.conf \
+		begin 6443 'manifests $manifests' 'tree /etc/kubernetes' \
+		'file /etc/default/kubelet' 'file /etc/vip/address'" \
+		<"$root/share/hosts/rehearsal.sh"
+	on w2 mkdir -p "$manifests" /etc/vip
+	on w2 touch "$manifests/..lifeboat-setup-begun.part" /etc/default/.kubelet.part \
+		/etc/vip/.address.part
+	refuses 0 'was removed' "${discard[@]}" --ssh w2
+	spare_is_clean
+	expect 0 "${rehearse[@]}" --ssh w2 --dry-run
+}
+
 @test "a killed rehearsal starts again, and a reboot stops a kept copy" {
 	long "another cluster"
 	RANDOM=${LIFEBOAT_SEED:=$RANDOM}
