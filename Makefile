@@ -246,4 +246,6 @@ clean:
         layers print-flags clean install uninstall deb dist requirements
 .SECONDARY:
 .DELETE_ON_ERROR:
--include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
+# `make dist` has its own builds, and root directories with names such as init.d.
+-include $(shell find $(BUILD) -path $(BUILD)/dist -prune -o -name '*.d' -print \
+                 2>/dev/null)

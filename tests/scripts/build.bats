@@ -68,6 +68,11 @@ compiler() { # NAME GCC|clang VERSION
 	[[ $output == -D_GNU_SOURCE* ]]
 }
 
+@test "make works beside a running or killed 'make dist'" {
+	mkdir -p "$BATS_TEST_TMPDIR/build/dist/.new.1/etc/init.d"
+	run -0 make -s BUILD="$BATS_TEST_TMPDIR/build" print-flags
+}
+
 @test "lifeboat runs an agent when it is called by that name" {
 	local name expected
 
