@@ -9,6 +9,9 @@
 #include "util/base/clock.h"
 #include "util/base/wait.h"
 
+/* The scheduler capitalises the first letter.  Other lines may follow it. */
+#define LEASE_LOST "eaderelection lost"
+
 enum { MIN_LOG_BYTES = 1 << 20 };
 
 struct component {
@@ -58,6 +61,7 @@ static bool is_error_line(const char *line, size_t len)
 	static const char *const words[] = {
 		"Error: ", "panic: ", " C | ", "\"level\":\"fatal\"",
 		"provided but not defined", "[emerg]", "\"command failed\"",
+		LEASE_LOST,
 	};
 
 	for (size_t i = 0; i < COUNT(words); i++)
@@ -109,7 +113,7 @@ int component_health_check_state(struct fleet_host *h, const char *name,
 	logged = component_health_find_error(log.data);
 	/* A leader exits when its API server was unavailable for a while, and
 	 * is then restarted. */
-	if (strstr(logged, "eaderelection lost") != NULL)
+	if (strstr(logged, LEASE_LOST) != NULL)
 		return 0;
 	(void)err_set(e, ERR_REMOTE, "%s: %s exits right after starting: "
 	              "%.300s", h->node->address, name, logged);
