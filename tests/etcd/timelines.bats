@@ -225,7 +225,9 @@ check_second_restore() { # KEY...: written after that restore
 	put "$@"
 	save --name fourth --allow-lower-revision
 	[ "$(listed '[.[].timeline] | unique | length')" -eq 3 ]
-	is "a $*" "$folder/latest" --timeline "$(listed '.[-1].timeline')"
+	# Snapshots of the same second are listed by revision, so it may not be last.
+	is "a $*" "$folder/latest" \
+		--timeline "$(listed '.[] | select(.file == "fourth.tar.zst").timeline')"
 	is "a old1 old2" "$folder/latest" --timeline 1
 }
 
