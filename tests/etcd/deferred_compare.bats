@@ -269,7 +269,8 @@ save_hours_ago() { # HOURS [OPTION...]
 		until_true has_current_copy
 	}
 	has_current_copy() {
-		curl -s "$(metrics_url)/healthz.json" | jq -e '.destinations[0].lag_ms // 1e9 < 60000'
+		curl -s "$(metrics_url)/healthz.json" |
+			jq -e '(.destinations[0].lag_ms // 1e9) < 60000'
 	}
 	start
 	curl -sf "$(metrics_url)/healthz"
