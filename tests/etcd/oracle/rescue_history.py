@@ -248,7 +248,10 @@ class Recorder:
         wait_for(f'the WAL of {member.name}', is_logged)
 
     def copy_members(self):
-        """Return the files that a power failure would leave."""
+        """Return the files that a power failure would leave.
+
+        The databases may lack the last writes, unless commit() was called.
+        """
         status, copies = self.sync(), []
         self.check_state()
         for member in self.cluster.members:

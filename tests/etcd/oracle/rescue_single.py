@@ -79,6 +79,7 @@ def record_single(recorder):
             recorder.start_daemon()
         client.fill('/new/', 8)
         if not bump:
+            recorder.commit()
             h.just_restored, = recorder.copy_members()
         client.fill('/new/', 4)
         client.put('/changed', 'restored value')

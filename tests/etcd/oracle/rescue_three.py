@@ -27,6 +27,7 @@ def record_three(recorder):
     recorder.commit()
     h.lagging = recorder.copy_members()
     client.fill('/late/', 5)
+    recorder.commit()
     earlier = {copy.member: copy for copy in recorder.copy_members()}
     leader = recorder.cluster.leader
     stopped = {copy.member: copy for copy in recorder.stop()}
@@ -57,6 +58,7 @@ def record_three(recorder):
     recorder.restore(after_removal)
     client.fill('/again/', 10)
     h.readded_snapshot = recorder.snapshot()
+    recorder.commit()
     h.readded_early = recorder.copy_members()
     for n in range(5):
         client.fill(f'/more/{n}', 20)
