@@ -237,14 +237,23 @@ static bool has_unlogged_rows(const struct rescue *r,
 	return is_unrelated(empty);
 }
 
-static int derive_some(struct rescue *r, bool inferred_end, struct err *e)
+enum turn { TURN_WAL, TURN_STORED_END, TURN_INFERRED_END, TURN_COUNT };
+
+/* A replay can show that the root page of a source in a later turn is stale. */
+static enum turn turn_of(const struct rescue_source *s)
+{
+	if (s->kind == RESCUE_EMPTY)
+		return TURN_WAL;
+	return rescue_end_is_inferred(s) ? TURN_INFERRED_END : TURN_STORED_END;
+}
+
+static int derive_some(struct rescue *r, enum turn turn, struct err *e)
 {
 	for (size_t i = 0; r->source_count > 1 && i < r->source_count; i++) {
 		const struct rescue_source *s = r->sources[i];
 
 		if (s->has_state && s->state.damaged == 0 &&
-		    rescue_end_is_inferred(s) == inferred_end &&
-		    derive(r, s, e) < 0)
+		    turn_of(s) == turn && derive(r, s, e) < 0)
 			return -1;
 	}
 	return 0;
@@ -254,8 +263,10 @@ static int derive_some(struct rescue *r, bool inferred_end, struct err *e)
 static int derive_all(struct rescue *r, struct err *e)
 {
 	rescue_close_data(&r->data);
-	if (derive_some(r, false, e) < 0 || derive_some(r, true, e) < 0 ||
-	    rescue_history_recheck(r, e) < 0 ||
+	for (enum turn turn = 0; turn < TURN_COUNT; turn++)
+		if (derive_some(r, turn, e) < 0)
+			return -1;
+	if (rescue_history_recheck(r, e) < 0 ||
 	    rescue_doubt_compactions(r, e) < 0 || rescue_combine_rows(r, e) < 0)
 		return -1;
 	if (!r->from_start ||

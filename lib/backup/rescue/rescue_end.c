@@ -112,7 +112,7 @@ int rescue_end_check_replay(struct rescue *r, const struct rescue_source *s,
 	for (size_t i = 0; !*out_stale && i < r->source_count; i++) {
 		const struct rescue_source *w = r->sources[i];
 		const bool is_ahead = rescue_has_own_replay(w) &&
-		                      w->state.index == next->state.index &&
+		                      w->state.index <= next->state.index &&
 		                      w->state.revision > next->state.revision;
 
 		*out_stale = (is_ahead || rescue_rows_refute(next, w)) &&

@@ -364,8 +364,14 @@ static int align_base(struct replay *x, struct err *e)
 		return 0;
 	if (run_pass(x, &p, d->state.index, UINT64_MAX, e) < 0)
 		return -1;
-	if (p.index != d->state.index)
+	if (p.index != d->state.index) {
+		/* Fewer entries cannot give more revisions. */
+		if (p.matches && !p.guessed && p.reproduced >= EVIDENCE_MIN &&
+		    p.m.revision > d->state.revision && rescue_has_end(base))
+			doubt(d, d->state.revision + 1, "the WAL shows that "
+			      "the database has lost its last rows");
 		return 0;
+	}
 	if (p.matches && rescue_has_end(base) &&
 	    p.m.revision == d->state.revision) {
 		check_guesses(x, &p);

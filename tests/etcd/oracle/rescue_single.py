@@ -9,7 +9,8 @@ from rescue_history import CHANGES, SNAPSHOT
 from rescue_runner import EXACT
 from rescue_staging import (Client, find_row, frame_with, leaf_with, purged_up_to, require,
                             require_data, require_end, require_histories, require_repair_or_loss,
-                            rescue_doubtful, rng, with_stale_root, with_stale_rows, without_rows)
+                            rescue_doubtful, rng, with_gap, with_stale_root, with_stale_rows,
+                            without_rows)
 from servers import Failure, encode
 from wal_file import entry_index, pack, unpack
 
@@ -253,6 +254,16 @@ def later_requests_without_a_change_do_not_hide_a_stale_root(judge, h):
     require_repair_or_loss(judge, with_stale_root(h.restored[0], b'/app/a050'))
 
 
+def gap_in_the_wal_does_not_hide_a_stale_root(judge, h):
+    # The root ends before the compaction, just after it, and in a WAL that a restore began.
+    for member, rows, first, last in [
+            (h.member, [b'/app/a050'], b'/now/010', b'/now/last'),
+            (h.member, [b'/large/new'], b'/now/010', b'/now/last'),
+            (h.restored[0], [b'/last/%03d' % n for n in range(6)], b'/last/020', b'/logged/002')]:
+        result = judge.check([with_gap(with_stale_root(member, *rows), first, last)])
+        require(result.code == 3, 'a loss', result)
+
+
 def stale_root_without_a_wal_does_not_look_like_a_restore(judge, h):
     stale = remove_wal(rng, with_stale_root(h.member, b'/now/001', b'/now/002'))
     member = purged_up_to(h.member, h.late_revision)
@@ -465,6 +476,7 @@ SINGLE = [
     zeros_that_a_client_wrote_in_a_gap_are_kept, export_has_the_raft_index_of_an_earlier_revision,
     stale_root_without_a_wal_does_not_look_like_a_restore,
     later_requests_without_a_change_do_not_hide_a_stale_root,
+    gap_in_the_wal_does_not_hide_a_stale_root,
     newest_copy_of_a_member_wins, old_copy_does_not_hide_a_damaged_wal_end,
     deleted_key_in_a_stale_page_is_detected, old_value_in_a_stale_page_is_detected,
     key_missing_from_a_stale_page_is_detected, keys_missing_has_no_deleted_key,

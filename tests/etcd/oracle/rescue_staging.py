@@ -3,7 +3,7 @@ import random
 import re
 
 from bolt_file import BRANCH, LEAF, leaf_rows, tree_pages, walk_rows, write_leaf
-from rescue_damage import STALE_PAGE, with_database, with_zeroed
+from rescue_damage import STALE_PAGE, WAL_GAP, with_database, with_zeroed
 from rescue_history import CHANGES
 from servers import Failure, encode
 
@@ -164,3 +164,10 @@ def purged_fully(member):
 
 def frame_with(member, text):
     return next(n for n, frame in enumerate(member.frames) if text in frame)
+
+
+def with_gap(member, first, last):
+    """Zero the WAL from the frame with one text to that with another."""
+    lost = range(frame_with(member, first), frame_with(member, last) + 1)
+    return member.but(wal_damage=WAL_GAP, frames=tuple(
+        bytes(len(frame)) if n in lost else frame for n, frame in enumerate(member.frames)))
