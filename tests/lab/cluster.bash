@@ -27,6 +27,20 @@ eventually() { # COMMAND...
 provision() { "$lab" run "$root/build/lifeboat-provision" "$@"; }
 restore() { "$lab" run "$root/build/lifeboat-restore" "$@"; }
 
+# Require a status command to succeed after `up` has restarted the kubelets.
+# Before 1.35, they report each pod with a readiness probe as not ready until its
+# first probe, which can be after `up` has ended.  Other problems fail at once.
+# shellcheck disable=SC2154  # set by run
+healthy_after_restart() { # COMMAND...
+	for _ in {1..30}; do
+		run "$@"
+		[[ $output == *"Deployment coredns in kube-system: "* ]] || break
+		sleep 1
+	done
+	echo "$output" >&2
+	[ "$status" -eq 0 ]
+}
+
 # Run kubectl as the administrator. Retry when the API server passes on an etcd
 # error, such as a missing leader. Only the last attempt is printed, because a
 # failed one may have produced partial output.

@@ -104,7 +104,7 @@ nodes_are_ready() { # VERSION COUNT
 	[ -z "$(containers m1)$(containers w1)" ]
 	[ "$(services w1)" = "lifeboat-network nginx-proxy" ]
 	[[ $(containers m2) == *etcd-rolling-snapshots* ]]
-	expect 0 cluster status
+	healthy_after_restart lifeboat cluster status
 }
 
 @test "a later run moves the remaining host, and reports foreign containers" {

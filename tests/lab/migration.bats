@@ -151,7 +151,7 @@ setup() {
 	[ -z "$(has -n kube-system daemonset kube-proxy)" ]
 	[ -z "$("$lab" ssh root@m1 'find /etc/kubernetes/pki /etc/kubernetes/*.conf \
 		-type f 2>/dev/null; true')" ]
-	run -0 provision status
+	healthy_after_restart provision status
 }
 
 @test "a kubelet that a killed run did not check is checked by the next run" {

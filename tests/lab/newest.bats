@@ -38,14 +38,7 @@ works() { # VERSION
 	run -0 --separate-stderr kubectl exec client -- \
 		wget -q -O - http://web.default.svc.cluster.local
 	[ "$output" = hello ]
-	# Before 1.35, a restarted kubelet reports each pod with a readiness probe as
-	# not ready until its first probe.  That can happen after `up` has ended.
-	for _ in {1..30}; do
-		run provision status
-		[[ $output == *"Deployment coredns in kube-system: "* ]] || break
-		sleep 1
-	done
-	[ "$status" -eq 0 ]
+	healthy_after_restart provision status
 }
 
 @test "an upgrade that skips versions warns about the objects that are lost" {

@@ -79,7 +79,7 @@ has_recovered() {
 	[[ $output == *"kube-proxy waiting"* && $output != *stalled* ]]
 	[ "$(kubectl get nodes | grep -c ' Ready .* v1\.34\.3')" -eq 4 ]
 	[[ $(kubectl get --raw /version) == *'"v1.34.3"'* ]]
-	expect 0 cluster status
+	healthy_after_restart lifeboat cluster status
 }
 
 @test "the CA is rotated, and the daemons still record changes" {
