@@ -108,15 +108,26 @@ def last_change(timeline, revision, key):
     return None
 
 
-def is_first_flip(source, got, want):
-    """Whether one byte differs, and fewer than two earlier rows show that the WAL wrote the
-    row; the manual lists this limit."""
+def is_flip(got, want):
+    return len(got.value) == len(want.value) and \
+        sum(a != b for a, b in zip(got.value, want.value)) == 1
+
+
+def is_first_row(source, want):
+    """Whether fewer than two earlier rows show that the WAL wrote the row."""
     states = [source.timeline.state_at(revision) for revision in source.timeline.revisions()
               if source.compacted <= revision <= source.revision]
-    earlier = {record.mod for state in states for record in state.values()
-               if source.log_start < record.mod < want.mod and record.value}
-    return len(earlier) < 2 and len(got.value) == len(want.value) and \
-        sum(a != b for a, b in zip(got.value, want.value)) == 1
+    return len({record.mod for state in states for record in state.values()
+                if source.log_start < record.mod < want.mod and record.value}) < 2
+
+
+def precedes_gap(source, sources, revision):
+    """Whether no chain of intact WALs leads from that of `source` to `revision`."""
+    reached = source.revision
+    for other in sorted(sources, key=lambda other: other.log_start):
+        if other.kind == MEMBER and not other.wal_damage and other.log_start <= reached:
+            reached = max(reached, other.revision)
+    return reached < revision
 
 
 def find_witness(sources, timeline, revision, key, got):
@@ -132,10 +143,14 @@ def find_witness(sources, timeline, revision, key, got):
             return source
         if source.wal_damage or not 0 < source.log_start < change or source.revision < until:
             continue
+        if source.kind == CHANGES or not is_same_write:
+            return source
+        # The manual lists these limits.
+        if is_flip(got, want) and (is_first_row(source, want) or
+                                   precedes_gap(source, sources, revision)):
+            continue
         # A request has no version or create_revision, and may reuse the previous value.
-        if source.kind == CHANGES or not is_same_write or \
-           (got.value != want.value and any(want.value in frame for frame in source.frames) and
-                not is_first_flip(source, got, want)):
+        if got.value != want.value and any(want.value in frame for frame in source.frames):
             return source
     return None
 
