@@ -10,7 +10,7 @@ import tempfile
 
 from bolt_file import read_state
 from model import difference
-from rescue_damage import SILENT, WAL_CUT, WAL_GAP, WAL_MISSING
+from rescue_damage import FLIPPED_BIT, SILENT, WAL_CUT, WAL_GAP, WAL_MISSING
 from rescue_history import CHANGES, FIRST_SEGMENT, MEMBER
 from rescue_runner import EXACT
 from servers import Failure, run_tool
@@ -40,6 +40,16 @@ def is_one_history(sources):
             source.wal_name == FIRST_SEGMENT for source in sources):
         return False
     return any(all(map(source.timeline.contains, sources)) for source in sources)
+
+
+def replays_onto_flipped_key(source):
+    """Whether the WAL changes a key after the database has lost it to a flipped bit.  The replay
+    then differs from the real changes; the manual lists this limit."""
+    if not source.data_damage.startswith(FLIPPED_BIT):
+        return False
+    stored, found = source.timeline.state_at(source.data_revision), read_state(source.data)
+    return any(key not in found and source.state.get(key) != record
+               for key, record in stored.items())
 
 
 def has_unlinked_copy(sources):
@@ -247,7 +257,9 @@ class Judge:
             if is_one_history(sources):
                 # The daemon may begin a timeline at --force-new-cluster.
                 if not any('do not continue' in h['reason'] and has_unlinked_copy(sources) or
-                           'different timelines' in h['reason']
+                           'different timelines' in h['reason'] or
+                           'different changes' in h['reason'] and
+                           any(map(replays_onto_flipped_key, sources))
                            for h in report.get('histories', [])[1:]):
                     raise Violation('one history is refused', report or result.stderr)
                 self.counts['no proof of one history'] += 1
