@@ -10,7 +10,7 @@ import tempfile
 
 from bolt_file import read_state
 from model import difference
-from rescue_damage import FLIPPED_BIT, SILENT, WAL_CUT, WAL_GAP, WAL_MISSING
+from rescue_damage import FLIPPED_BIT, SILENT, WAL_CUT, WAL_GAP, WAL_MISSING, WAL_TORN
 from rescue_history import CHANGES, FIRST_SEGMENT, MEMBER
 from rescue_runner import EXACT
 from servers import Failure, run_tool
@@ -77,6 +77,16 @@ def has_unlinked_copy(sources):
                       is_purged_since_cut(early, later) for later in successors(early)))
 
 
+def excuses_refusal(reason, sources):
+    """Whether a rescue may list sources of one history as several for this reason."""
+    if 'do not continue' in reason:
+        return has_unlinked_copy(sources)
+    if 'different changes at the same revision' in reason:
+        return any(map(replays_onto_flipped_key, sources))
+    # The daemon may begin a timeline at --force-new-cluster.
+    return 'different timelines' in reason
+
+
 def count_conflicts(a, b):
     """Count the keys that show that two undamaged sources are from different timelines."""
     older, newer = sorted((a, b), key=lambda source: (source.kind != CHANGES, source.revision))
@@ -131,13 +141,22 @@ def is_first_row(source, want):
                 if source.log_start < record.mod < want.mod and record.value}) < 2
 
 
+def follow_logs(revision, logs):
+    """Return the last revision that the WALs or change logs reach from `revision` without a gap."""
+    for log in sorted(logs, key=lambda log: log.log_start):
+        if log.log_start <= revision:
+            revision = max(revision, log.revision)
+    return revision
+
+
 def precedes_gap(source, sources, revision):
-    """Whether no chain of intact WALs leads from that of `source` to `revision`."""
-    reached = source.revision
-    for other in sorted(sources, key=lambda other: other.log_start):
-        if other.kind == MEMBER and not other.wal_damage and other.log_start <= reached:
-            reached = max(reached, other.revision)
-    return reached < revision
+    """Whether no chain of WALs leads from that of `source` to the rescued `revision`."""
+    reached = follow_logs(source.revision,
+                          [s for s in sources if s.kind == MEMBER and not s.wal_damage])
+    # If only WALs with a damaged end have the revision, the damage comes after it.
+    return reached < revision and not all(
+        s.wal_damage.startswith((WAL_CUT, WAL_TORN)) and s.log_start <= reached and
+        s.data_revision < revision for s in sources if s.revision >= revision)
 
 
 def find_witness(sources, timeline, revision, key, got):
@@ -179,11 +198,10 @@ def apparent_quorum(sources):
 
 def reason_for_loss(sources, report):
     """Return why undamaged sources of one history cannot give all data, or None."""
-    reached = max(source.revision for source in sources if source.kind != CHANGES)
-    for log in sorted((s for s in sources if s.kind == CHANGES), key=lambda s: s.log_start):
-        if log.log_start > reached:
-            return 'a gap before a change log'
-        reached = max(reached, log.revision)
+    logs = [source for source in sources if source.kind == CHANGES]
+    reached = follow_logs(max(s.revision for s in sources if s.kind != CHANGES), logs)
+    if any(log.log_start > reached for log in logs):
+        return 'a gap before a change log'
     # The manual lists these limits of etcd 3.4.
     return next((limit for limit in ('no Raft term', 'may not have existed yet')
                  if limit in str(report['losses'])), None)
@@ -255,12 +273,8 @@ class Judge:
         report, intact = result.report or {}, [s for s in sources if not s.is_damaged]
         if result.code == 4:
             if is_one_history(sources):
-                # The daemon may begin a timeline at --force-new-cluster.
-                if not any('do not continue' in h['reason'] and has_unlinked_copy(sources) or
-                           'different timelines' in h['reason'] or
-                           'different changes' in h['reason'] and
-                           any(map(replays_onto_flipped_key, sources))
-                           for h in report.get('histories', [])[1:]):
+                if not any(excuses_refusal(history['reason'], sources)
+                           for history in report.get('histories', [])[1:]):
                     raise Violation('one history is refused', report or result.stderr)
                 self.counts['no proof of one history'] += 1
             if not may_split:
